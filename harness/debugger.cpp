@@ -98,7 +98,8 @@ std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, 
     if (!is_debugged())
         return "no debugger is attached; put `gdb -ex run --args` before the program";
     RunOptions options;
-    options.keep_log = options.keep_messages = true;
+    options.keep_log = at_violation || at_step;
+    options.keep_messages = at_step;
     Breakpoint point;
     point.at = sim::SimTime{time.ns};
     if (at_violation && !aim_at_violation(point, run(scenario, seed, options), property))

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "properties/progress/survival.hpp"
 
 #include <algorithm>
 #include <array>
@@ -69,6 +70,10 @@ std::string first_failure_in_words(const Outcome& outcome, std::span<const Prope
     if (unexpected.empty())
         return outcome.end == End::Stuck ? "the run got stuck" : "the run crashed";
     const PropertyId first = std::ranges::min(unexpected, {}, time_of);
+    const auto report = std::ranges::find(outcome.reports, first, &properties::Report::id);
+    if (report != outcome.reports.end() && report->first &&
+        kinds::holder_interrupted.describes(*report->first))
+        return "a holder was interrupted (LIVE-5)";
     return fmt::format("{} ({})", what_went_wrong(properties::traits_of(first).topic),
                        properties::code_of(first));
 }

@@ -165,7 +165,7 @@ void Beliefs::news_in_time(const Stamp& stamp, const Belief& belief) {
         return fmt::format(
             "the deadline of client {} for lock {}{} passed at {}; the client had not "
             "told its application by {}",
-            context_.name(belief.client), context_.name(belief.lock),
+            context_.name(belief.client, belief.session), context_.name(belief.lock),
             context_.in_brackets(belief.token), say(belief.over_since), say(belief.news_due));
     });
 }

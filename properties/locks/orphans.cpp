@@ -252,8 +252,8 @@ void Orphans::freed_in_time(const Stamp& stamp, sim::SimTime at, LockId id, Lock
             "client {}, which held lock {}{}, died at {}; the lock "
             "had not become free by "
             "{}",
-            context_.name(lock.client), context_.name(id), context_.in_brackets(lock.token),
-            say(*died), say(due));
+            context_.name(lock.client, lock.holder.session), context_.name(id),
+            context_.in_brackets(lock.token), say(*died), say(due));
     });
 }
 

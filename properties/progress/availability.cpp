@@ -357,6 +357,8 @@ void Availability::late(const Stamp& stamp, sim::ProcessId client, Operation& op
     context_.ledger.checked(PropertyId::Avail1);
     context_.ledger.violated(
         *unanswered[static_cast<std::size_t>(operation.kind)], {due, client, stamp.ordinal}, [&] {
+            cite(operation.session);
+            cite(operation.lock);
             return fmt::format(
                 "client {} tried to {} at {}, but had no final answer by {}, "
                 "although it could reach a "

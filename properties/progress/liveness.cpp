@@ -113,7 +113,7 @@ void WaitersServed::on(const Stamp& stamp, const events::Queued& e) {
         return fmt::format(
             "client {} asked for lock {} without waiting, and the service put the request into the "
             "queue",
-            context_.name(wait->client), context_.name(wait->lock));
+            context_.name(wait->client, e.session), context_.name(wait->lock));
     });
 }
 

@@ -17,6 +17,7 @@ void Served::on(const Stamp& stamp, const Waiting& e) {
         waits_[key] = {e.lock, stamp.process, stamp.at};
     Wait* wait = waits_.find(key);
     if (wait == nullptr) return;
+    last_reported_ = key;
     if (e.lock) wait->lock = e.lock;
     // The rests between two refusals count as waiting, because asking sooner would not have helped.
     const bool is_refused = e.phase == Waiting::Phase::Refused;
@@ -24,7 +25,8 @@ void Served::on(const Stamp& stamp, const Waiting& e) {
     ended(stamp, *wait);
     // Only the rests after the client's last pause matter, because the wait starts again then.
     const sim::SimTime resumed = context_.stalls.resumed(stamp.process);
-    if (resumed > wait->called) *wait = {wait->lock, wait->client, resumed, {}, wait->rests_since};
+    if (resumed > wait->called)
+        *wait = {wait->lock, wait->client, resumed, wait->session, {}, wait->rests_since};
     if (wait->rests_since != sim::SimTime::never())
         wait->rested += stamp.at - std::max(wait->rests_since, wait->called);
     if (is_refused) wait->rested_until_refusal = wait->rested;
@@ -50,7 +52,7 @@ void Served::judge(const Stamp& stamp, const Wait& wait) {
             "client {} asked for {} at {} and was still waiting at {}; "
             "the scenario allows a "
             "wait of {}",
-            context_.name(wait.client),
+            context_.name(wait.client, wait.session),
             wait.lock ? "lock " + context_.name(wait.lock) : "a session", say(wait.called),
             say(due), say(allowed));
     });

@@ -22,7 +22,9 @@ public:
         const Wait* earlier = waits_.find(without_session(stamp, e.lock));
         const sim::SimTime called = earlier != nullptr ? earlier->called : stamp.at;
         waits_.erase(without_session(stamp, e.lock));
-        waits_[{e.session, e.seq}] = {e.lock, stamp.process, called};
+        waits_[{e.session, e.seq}] = {e.lock, stamp.process, called, e.session};
+        if (Wait* own = waits_.find(last_reported_); own != nullptr && own->client == stamp.process)
+            own->session = e.session;
     }
     void on(const Stamp& stamp, const events::SessionAwaited& e) {
         if (context_.setup.served_within == Duration::max()) return;
@@ -64,7 +66,8 @@ private:
         LockId lock;
         sim::ProcessId client;
         sim::SimTime called;
-        Duration rested = {};  ///< since `called`; the worker chose that, so it does not count
+        SessionId session = {};  ///< names the worker
+        Duration rested = {};    ///< since `called`; the worker chose that, so it does not count
         sim::SimTime rests_since = sim::SimTime::never();
         std::optional<Duration> rested_until_refusal = {};  ///< `rested` at the last refusal
     };
@@ -75,6 +78,7 @@ private:
         return {SessionId(), RequestSeq(std::uint64_t{stamp.process.value} << 32 | lock.value)};
     }
 
+    std::pair<SessionId, RequestSeq> last_reported_;  ///< by a worker; its request follows at once
     Context& context_;
     FlatMap<std::pair<SessionId, RequestSeq>, Wait> waits_;
     FlatMap<sim::ProcessId, bool> paused_;  ///< before the current event

@@ -29,6 +29,7 @@ std::string synonym_among(std::string_view name, const std::vector<std::string>&
         Synonyms{"kind", "type"},
         Synonyms{"when.event", "trigger"},
         Synonyms{"frequency", "every,often"},
+        Synonyms{"think", "rest,idle,sleep"},
         Synonyms{"chance", "probability"},
         Synonyms{"rate", "drift"},
         Synonyms{"extra", "delay,latency"},

@@ -59,6 +59,10 @@ TEST_CASE("fleet: two workers of one client have different names") {
     const Answer run = folder.lockstep_says("run s.toml");
     CHECK(says(run, "worker-a.1"));
     CHECK(says(run, "worker-a.2"));
+    CHECK_FALSE(says(run, "earlier update is lost"));
+    folder.write("wait.toml", R"(cluster = { clients = 1, sessions = 3 }
+workload = { hold = "3s..4s", served_within = "2s" })");
+    CHECK(says(folder.lockstep_says("run wait.toml"), "client worker-a."));
 }
 
 TEST_CASE("fleet: a failure shrinks to the workers and the lock of its story") {

@@ -48,6 +48,10 @@ TEST_CASE("month-answer: a target is met only by its whole interval, and a miss 
     CHECK(rare.figure("interruptions").at("high") > 0.001);
     CHECK(Month(fleet, "--lease 15s,40s --want 'crash takeover p99 < 20s'")
               .report.at("chosen_lease_s") == 15);
+    // No deadline proves that a short partition is harmless.
+    const std::string holes =
+        R"({ kind = "black-hole", aim = "each-client", frequency = "1/day", for = "1s" })";
+    CHECK(Month(one_lock(holes), "--lease 20s").figure("interruptions").at("high") > 0);
     CHECK(Month(fleet, "--lease 20s --want 'pause survived > 14s'", 3).says("misses"));
 }
 
@@ -127,6 +131,7 @@ fault = [{ kind = "gc-pause", aim = "holder", at = "10s..30s", for = "6s..8s" }]
     const Answer blocked = gate("--set lease.ttl=5s");
     CHECK(blocked.code == 1);
     CHECK(says(blocked, "LIVE-5/holder-interrupted"));
+    CHECK(says(blocked, "a lease that is too short for this pause"));
     CHECK(gate("--set lease.ttl=15s").code == 0);
     CHECK(gate("--set lease.ttl=15s --set 'fault[1].kind=crash-kill'").code == 4);
     CHECK(
@@ -176,6 +181,9 @@ TEST_CASE("month-answer: what cannot be priced is refused with its reason") {
     refuses(lease + "--vary lease.ttl=5s,9s", "--lease");
     refuses(lease + "--vary lease.margn=1s,2s", "--vary lease.margn");
     refuses("lease four-faults --want 'losses < 1/month'", "give each fault a frequency");
+    const std::string outage =
+        R"(fault = [{ kind = "crash-kill", aim = "n1", frequency = "1/day", for = "8h" }])";
+    refuses("lease " + folder.write("down.toml", outage), "the majority is lost");
     const std::string once = R"({ kind = "pause", aim = "any-client", for = "1s" })";
     refuses("lease " + folder.write("mixed.toml", one_lock(weekly_crash + once)),
             "fault[2] has no frequency");

@@ -55,6 +55,23 @@ TEST_CASE("month: blocked and stalled time agree with arithmetic") {
     CHECK(month.figure("interruptions").at("high") == 0);
 }
 
+TEST_CASE("month: incidents do not fall into step with jobs of one length") {
+    std::string fleet = one_lock(weekly_crash);
+    fleet.replace(fleet.find("clients = 4"), 11, "clients = 2");
+    fleet.replace(fleet.find("10s..30s"), 8, "45s");
+    // The takeover has a mean of 25.25 s, and a mean square of 645. A dead waiter blocks the lock
+    // only after the holder has rested for 1.25 s, which leaves a mean square of 583.
+    CHECK(error_of(month_of(fleet, "30s").value("blocked_s"), 30 / 7.0 * (25.25 + 583.0 / 2 / 45)) <
+          0.12);
+}
+
+TEST_CASE("month: a leader that only the clients cannot reach blocks them all the time") {
+    const Report month = month_of(R"(cluster.clients = 4
+fault = [{ kind = "cut", aim = "leader", peers = ["clients"], frequency = "1/month", for = "100s" }])",
+                                  "10s");
+    CHECK(error_of(month.value("blocked_s"), 100) < 0.15);
+}
+
 TEST_CASE("month: of 100 intervals, at least 90 contain the true value") {
     const auto repeats = few_or_all<std::uint64_t>(10, 100);
     std::uint64_t hits = 0;

@@ -85,7 +85,7 @@ TEST_CASE("properties: a stall outlasts a restart, but waits and holds do not") 
     Run run;
     run.gets(alice, 5, 7);
     run.by(alice, events::AcquireCalled{LockId(2), SessionId(5), {}, {}});
-    run.by(alice, sim::Paused{.strand = 2});
+    run.by(alice, sim::Paused{{}, 2});
     run.by(alice, sim::ProcessStopped{});
     run.by(alice, sim::ProcessStarted{});
     CHECK(run.facts.holds_of(alice).empty());

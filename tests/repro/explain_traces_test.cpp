@@ -3,7 +3,6 @@
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/repro/explain/failure_report.hpp"
-#include "tools/repro/explain/note_words.hpp"
 #include "tools/repro/narrator.hpp"
 
 namespace lockstep::test::explain::traces {

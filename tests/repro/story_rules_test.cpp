@@ -44,7 +44,7 @@ TEST_CASE("rules: the adversary's votes and elections carry their facts") {
 TEST_CASE("rules: the witness of a new checker is a step, however long ago it was") {
     const bool is_cited = GENERATE(false, true);
     FailureLog log;
-    log.at(100, n2, events::Compacted{LogIndex(77), 0});
+    log.at(100, n2, events::Compacted{LogIndex(77)});
     for (std::int64_t i = 1; i < 30; ++i)
         log.at(i * 1'000, n1, events::BecameLeader{Term(static_cast<std::uint64_t>(i)), {}, 0});
     const auto why =
@@ -120,7 +120,7 @@ TEST_CASE("rules: the first line names the harm, and no report says how to waive
 }
 
 TEST_CASE("rules: a story says who has ended a key in etcd") {
-    const auto scenario = harness::load_scenario("etcd-operator-deletes-key").value();
+    const auto scenario = harness::load_scenario("etcd-operator-deletes-key", {}).value();
     const Outcome outcome = harness::run(scenario, 1, {.keep_log = true});
     const auto noted = [&](NoteKind kind, const char* words) {
         return std::ranges::any_of(outcome.log, [&](const harness::LoggedEvent& logged) {

@@ -82,6 +82,10 @@ private:
             Cell& cell = cells_.emplace_back(model);
             cell.role = role;
             cell.may_interrupt = cell.may_interrupt && is_holder(role);
+            // A client may need some time to recover from a short partition.
+            cell.is_unproven = hazard.hits_one_worker
+                                   ? is_holder(role) && !hazard.is_pause() && !hazard.is_crash()
+                                   : !hazard.hits_one_server;
             if (role != Role::Everybody) space(cell);
         }
     }
@@ -93,6 +97,8 @@ private:
         if (cell.role == Role::Idle && (cell.hazard->is_pause() || cell.hazard->is_crash()))
             cell.lanes =
                 std::max(cell.lanes, static_cast<std::int64_t>(calm_.workers(cell.role) / 10));
+        // What a waiter costs depends on the holder's progress, and an incident can restart a job.
+        if (cell.lanes == 1 && cell.role >= Role::FirstWaiter) cell.gap = fleet_.job;
         // Attempts that are closer than a job would mostly hit its beginning.
         const double most = std::min({20.0, 1 / calm_.presence(cell.role),
                                       in_seconds(cell.slot_time()) / in_seconds(fleet_.job)});
@@ -135,10 +141,11 @@ Attempt Cell::attempt(Duration length) const {
 
 Duration Cell::slot_time() const {
     const Duration rest = lanes == 1 ? sampled_in.renewal : Duration{};
-    return (attempt((band.min + band.max) / 2).reach + rest + sampled_in.cycle / 2) / lanes;
+    return (attempt((band.min + band.max) / 2).reach + rest + (sampled_in.cycle + gap) / 2) / lanes;
 }
 
 std::uint64_t Cell::first_slots() const {
+    if (is_unproven && role != Role::Everybody) return 60;
     if (may_interrupt) return 30;
     return role == Role::WantedHolder || role == Role::FirstWaiter || role == Role::Everybody ? 20
                                                                                               : 10;

@@ -30,7 +30,10 @@ struct Cell {
     RowTimes sampled_in;
     bool is_shared = false;      ///< all rows that survive its pauses use its samples
     bool may_interrupt = false;  ///< the client's times do not rule that out
-    std::int64_t lanes = 1;      ///< incidents at the same time
+    /// Nothing proves that it is harmless, though it should be. A target must allow for that.
+    bool is_unproven = false;
+    Duration gap = {};       ///< a random part of this comes before each attempt
+    std::int64_t lanes = 1;  ///< incidents at the same time
     /// If few workers have the role, most attempts fail. So a slot has this many.
     std::int64_t attempts_in_a_slot = 1;
 

@@ -26,7 +26,12 @@ double cost_of(const Incident& one, const Weights& weights) {
 
 Estimator::Mean Estimator::mean_of(std::size_t number, const Weights& weights) const {
     const Cell& cell = cells_[number];
-    const double interruption = cell.may_interrupt ? weights.interruption : 0;
+    const double holders =
+        cell.role != Role::Everybody
+            ? 1
+            : std::max(1.0, calm_.workers(Role::LoneHolder) + calm_.workers(Role::WantedHolder));
+    const bool may_interrupt = cell.may_interrupt || (cell.is_unproven && weights.doubts);
+    const double interruption = may_interrupt ? weights.interruption * holders : 0;
     if (cell.samples.size() < 2) {
         if (cell.slots == 0 || cell.role == Role::Everybody) return {0, unbounded};
         // The role is rare. A waiter costs no more than those before it.

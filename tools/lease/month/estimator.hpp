@@ -13,6 +13,7 @@ struct Weights {
     double interruption = 0;
     double blocked = 0;
     double stalled = 0;
+    bool doubts = false;  ///< the interval allows for Cell::is_unproven
 };
 
 /// How many slots each cell should have in all, and how many censuses the fleet.

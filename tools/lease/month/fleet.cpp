@@ -54,7 +54,8 @@ std::string refusal_of_workers(const Scenario& scenario) {
 
 std::string refusal_of_fault(const sim::Fault& fault) {
     using enum sim::FaultKind;
-    if (fault.frequency.empty()) return "has no frequency, but others have. Give it one";
+    if (fault.frequency.empty())
+        return R"(has no frequency, but others have. Add one, such as frequency = "1/month")";
     constexpr std::array kinds{Pause, CrashKill, CrashPower, RestartAll, ZoneLoss, Cut, BlackHole};
     if (!std::ranges::contains(kinds, fault.kind))
         return fmt::format("is a {}. Keep only pauses, crashes, failovers and partitions",
@@ -70,8 +71,13 @@ Hazard hazard_of(const Scenario& scenario, std::size_t position) {
     const sim::Fault& fault = scenario.faults[position];
     const std::string& aim = fault.aim.name;
     const bool is_of_each = aim == scenario::each_client;
-    const bool is_server = aim == "leader" || aim == "follower" || aim == "any-server" ||
-                           std::ranges::contains(scenario::server_names(scenario), aim);
+    // A server that keeps some of its links may stay the leader.
+    const bool is_whole =
+        fault.direction == sim::Direction::Both &&
+        (fault.peers.empty() || fault.peers == std::vector<std::string>{"others"});
+    const bool is_server =
+        is_whole && (aim == "leader" || aim == "follower" || aim == "any-server" ||
+                     std::ranges::contains(scenario::server_names(scenario), aim));
     const scenario::Cluster& cluster = scenario.cluster;
     Hazard hazard{
         .position = position,
@@ -153,15 +159,21 @@ Result<Fleet> fleet_of(const Scenario& scenario) {
     }
     if (const std::string why = take_lengths(scenario, fleet.hazards); !why.empty())
         return refused(why);
+    double one_server_down = 0;
     for (const Hazard& hazard : fleet.hazards)
-        if (!hazard.hits_one_server)
-            fleet.troubled += hazard.a_month * in_months(hazard.length.min + hazard.length.max) / 2;
+        (hazard.hits_one_server ? one_server_down : fleet.troubled) +=
+            hazard.a_month * in_months(hazard.length.min + hazard.length.max) / 2;
     if (fleet.troubled > 0.01)
         return refused(
             fmt::format("a worker is in an incident {:.3g}% of the time. Above 1%, incidents "
                         "overlap, and their "
                         "costs do not add up. Leave out the shortest pauses, or lower a frequency",
                         std::min(fleet.troubled, 1.0) * 100));
+    if (one_server_down > 0.01)
+        return refused(fmt::format(
+            "a server is out {:.3g}% of the time. Above 1%, incidents overlap, and the majority is "
+            "lost. Shorten these faults, and add such outages as faults of all \"servers\"",
+            std::min(one_server_down, 1.0) * 100));
     fleet.calm = without_trouble(scenario);
     measure_pace(fleet);
     return fleet;

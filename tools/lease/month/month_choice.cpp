@@ -98,20 +98,29 @@ std::vector<std::string> reasons(const LeaseRow* chosen, const Rows& rows,
                                  const std::vector<Want>& wants) {
     std::vector<std::string> all;
     const LeaseRow* cheapest = std::ranges::min(rows, {}, price_of);
-    if (cheapest != chosen)
-        all.push_back(fmt::format("{} costs {} less, but {}.", lease_of(cheapest),
-                                  cost_text(price_of(chosen) - price_of(cheapest)),
-                                  meets_targets(cheapest)
-                                      ? "survives only a pause of " +
-                                            survived_text(in_seconds(month_of(cheapest).survived))
-                                      : miss_of(cheapest, wants)));
+    const LeaseRow* cheaper = cheapest;
+    for (const LeaseRow* row : rows)
+        if (price_of(row) > price_of(cheaper) && price_of(row) < price_of(chosen) &&
+            month_of(row).survived > month_of(cheaper).survived)
+            cheaper = row;
+    if (cheaper != chosen)
+        all.push_back(
+            fmt::format("{} costs {} less, but {}.", lease_of(cheaper),
+                        cost_text(price_of(chosen) - price_of(cheaper)),
+                        meets_targets(cheaper)
+                            ? fmt::format("survives only a pause of {}, which is too little margin",
+                                          survived_text(in_seconds(month_of(cheaper).survived)))
+                            : miss_of(cheaper, wants)));
     std::vector<std::string> ties;
     for (const LeaseRow* row : rows)
-        if (row != chosen && row != cheapest && meets_targets(row) && is_tie(row, chosen))
+        if (row != chosen && row != cheaper && meets_targets(row) && is_tie(row, chosen))
             ties.push_back(lease_of(row));
     if (!ties.empty())
         all.push_back(
             fmt::format("The samples cannot tell its cost from that of {}.", joined(ties)));
+    if (const double losses = month_of(chosen).interruptions.value; losses > 0)
+        all.push_back(fmt::format("With {}, expect {} interruptions a month.", lease_of(chosen),
+                                  number_text(losses)));
     if (rows.size() > 1 && chosen == cheapest && (chosen == rows.front() || chosen == rows.back()))
         all.push_back(fmt::format("A {} lease may cost less.",
                                   chosen == rows.front() ? "shorter" : "longer"));

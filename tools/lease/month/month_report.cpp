@@ -29,6 +29,7 @@ std::vector<std::string> figure_cells(const RowMonth& month) {
                 (month.cost.value == 0
                      ? ""
                      : fmt::format(" ±{:.0f}%", 100 * error_of(month.cost) / month.cost.value)),
+            survived_text(in_seconds(month.survived)),
             month.takeover ? fmt::format("{:.1f} s", month.takeover->value) : "-",
             month.renewals ? number_text(month.renewals->value) + "/s" : "-"};
 }
@@ -36,7 +37,7 @@ std::vector<std::string> figure_cells(const RowMonth& month) {
 SweepView::Line line_of(const LeaseRow& row) {
     SweepView::Line line{&row, {fmt::format("{:g} s", in_seconds(row.setting.lease))}};
     if (row.month && row.month->is_known()) line.cells.append_range(figure_cells(*row.month));
-    line.cells.resize(7, "-");
+    line.cells.resize(8, "-");
     if (row.failure)
         line.cells.emplace_back("FAILED");
     else if (row.month && row.month->is_chosen)
@@ -45,7 +46,7 @@ SweepView::Line line_of(const LeaseRow& row) {
         line.cells.emplace_back("misses a target");
     else if (row.month && std::ranges::contains(row.month->targets, Proof::Open))
         line.cells.emplace_back("may miss a target");
-    line.cells.resize(8);
+    line.cells.resize(9);
     if (!row.month) return line;
     for (const CellMonth& cell : row.month->cells)
         if (cell.figures.cost.value > 0)
@@ -65,7 +66,7 @@ std::vector<std::string> harmless_faults(const ScenarioSweep& sweep) {
         if (!row.month || !row.month->is_known()) continue;
         std::map<std::size_t, std::size_t> samples;
         for (const CellMonth& cell : row.month->cells)
-            if (cell.role == Role::Everybody && cell.figures.interruptions.value == 0)
+            if (cell.role == Role::Everybody && cell.figures.interruptions.interval.high == 0)
                 samples[cell.fault] += cell.samples;
         for (const auto& [fault, count] : samples) {
             const std::string key = fmt::format("fault[{}]", fault + 1);
@@ -77,8 +78,8 @@ std::vector<std::string> harmless_faults(const ScenarioSweep& sweep) {
         }
     }
     return mapped(fewest, [](const auto& one) {
-        return fmt::format("where {} adds no interruption, none came in at least {}", one.first,
-                           harness::counted(one.second, "sample"));
+        return fmt::format("{} counts as harmless for a lease if it interrupted nobody in {}",
+                           one.first, harness::counted(one.second, "sample"));
     });
 }
 
@@ -87,8 +88,8 @@ std::vector<std::string> harmless_faults(const ScenarioSweep& sweep) {
 SweepView month_view(const ScenarioSweep& sweep) {
     SweepView view{
         .answer = month_answer(sweep),
-        .headings = {{"lease", "interruptions", "blocked", "stalled", "cost a month", "takeover",
-                      "renewals", ""}},
+        .headings = {{"lease", "interruptions", "blocked", "stalled", "cost a month", "survives",
+                      "takeover", "renewals", ""}},
         .legend = {
             "An interruption is a living worker that loses its lock. Figures are for the whole "
             "fleet "
@@ -97,6 +98,10 @@ SweepView month_view(const ScenarioSweep& sweep) {
             "or "
             "cannot be told. It is stalled if its owner is paused.",
             "The cost is the blocked and stalled time, plus --loss-cost for each interruption.",
+            "A lease survives a pause if no holder can lose its lock to it.",
+            "The details split a cost by fault, length, and the role of the worker that is hit. A "
+            "holder is wanted if somebody waits for its lock, and waiters count from the front of "
+            "their queue.",
             "A takeover is the mean time from a holder's crash until a waiting worker has the "
             "lock."}};
     for (const LeaseRow& row : sweep.rows) view.lines.push_back(line_of(row));

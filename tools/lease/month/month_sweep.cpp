@@ -20,8 +20,9 @@ constexpr std::int64_t first_censuses = 5;
 constexpr std::int64_t most_censuses_in_a_run = 24;
 constexpr std::uint64_t most_censuses = 500;
 
-/// The rows of one variant.
+/// The rows of one scenario. Variants that differ only in --renew share their samples.
 struct Group {
+    const scenario::Scenario* scenario;
     Fleet fleet;
     Calm calm = {};
     std::vector<RowTimes> rows = {};
@@ -66,7 +67,9 @@ public:
           groups_(std::move(groups)) {
         for (std::size_t i = 0; i < sweep_.rows.size(); ++i)
             if (const LeaseRow& row = sweep_.rows[i]; row.refusal.empty()) {
-                Group& group = groups_[row.variant];
+                Group& group = *std::ranges::find_if(groups_, [&](const Group& one) {
+                    return *one.scenario == request.variants[row.variant].scenario;
+                });
                 group.rows.push_back(times_of(group.fleet, row, i));
                 group.samples.emplace_back();
             }
@@ -247,14 +250,14 @@ Result<ScenarioSweep> sweep_month(const SweepRequest& request, const MonthQuesti
     std::deque<Group> groups;
     SweepRequest calm = request;
     double troubled = 0;
-    for (Variant& variant : calm.variants) {
-        auto fleet = fleet_of(variant.scenario);
+    for (auto [given, variant] : std::views::zip(request.variants, calm.variants)) {
+        auto fleet = fleet_of(given.scenario);
         if (!fleet) return fleet.error();
         if (auto error = unmeasurable_target(fleet.value(), question.wants))
             return *std::move(error);
         variant.scenario = fleet.value().calm;
         troubled = std::max(troubled, fleet.value().troubled);
-        groups.push_back({std::move(fleet).value()});
+        groups.push_back({&given.scenario, std::move(fleet).value()});
     }
     const harness::StopSignals signals;
     auto planned = plan_sweep(calm, 1);

@@ -10,7 +10,7 @@
 namespace lockstep::lease::month {
 namespace {
 
-constexpr Weights only_interruptions{.interruption = 1};
+constexpr Weights only_interruptions{.interruption = 1, .doubts = true};
 constexpr Weights only_blocked{.blocked = 1};
 constexpr Weights only_stalled{.stalled = 1};
 constexpr Estimate nothing_known{0, {0, unbounded}};
@@ -117,7 +117,7 @@ void RowEstimator::add_wishes(Wishes& wishes) const {
     narrow({question.loss_cost_s, 1, 0}, 10);
     narrow(only_blocked, 10);
     narrow(only_stalled, 10);
-    narrow(only_interruptions, 1);
+    narrow({.interruption = 1}, 1);
     const RowMonth now = month();
     if (std::ranges::contains(now.targets, Proof::Missed)) return;
     for (std::size_t i = 0; i < now.targets.size(); ++i) {

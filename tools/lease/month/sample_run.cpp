@@ -64,6 +64,7 @@ void plan_incidents(SampleRun& run, const Fleet& fleet, const Calm& calm, const 
         if (stage_of(cell.role) > 1)
             now = std::max(now, over + luck.between(Duration{}, row.cycle));
         for (std::int64_t i = 0; i < cell.attempts_in_a_slot; ++i) {
+            if (cell.gap.ns > 0) now += luck.between(Duration{}, cell.gap);
             Attempt attempt =
                 cell.attempt(in_whole_microseconds(luck.between(cell.band.min, cell.band.max)));
             attempt.cell = number;

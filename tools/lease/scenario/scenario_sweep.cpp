@@ -67,7 +67,7 @@ void judge_month(const ScenarioSweep& sweep, harness::Verdict& verdict) {
         verdict.add(Status::Undecided, "some leases have no price yet");
     else if (std::ranges::none_of(
                  sweep.rows, [](const LeaseRow& row) { return row.month && row.month->is_chosen; }))
-        verdict.add(Status::Undecided, "no lease is known to meet the targets");
+        verdict.add(Status::Undecided, no_lease_meets_targets);
 }
 
 bool any_row_failed(const SweepRuns& sweep) {

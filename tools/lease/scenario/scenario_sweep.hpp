@@ -107,6 +107,7 @@ bool count_failure(LeaseRow& row, const harness::Outcome& outcome);
 Result<ScenarioSweep> sweep_scenario(const SweepRequest& request, harness::Origin origin,
                                      std::uint64_t seeds);
 
+inline constexpr const char* no_lease_meets_targets = "no lease meets the targets";
 harness::Verdict verdict_of(const ScenarioSweep& sweep);
 
 }  // namespace lockstep::lease

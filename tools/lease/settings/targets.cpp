@@ -53,7 +53,7 @@ std::string names() {
                 name.replace(0, known.name.size(), known.in_tables);
         if (!is_worst_case(metric)) all += name + ", ";
     }
-    return all + "pause survived, outage survived";
+    return all + "pause survived, outage survived; interruptions means losses";
 }
 
 Error refused(std::string_view text, const std::string& why) {

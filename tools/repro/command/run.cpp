@@ -437,9 +437,10 @@ ExitCode run(const RunArguments& given) {
     story.paint = paint;
     story.width = how.width;
     LogNeed need = LogNeed::None;
-    if (options.keep_messages || exports[Export::Html] || exports[Export::Events] ||
-        exports[Export::History])
-        need = arguments.budget.empty() ? LogNeed::Whole : LogNeed::WithinBudget;
+    if (options.keep_messages || exports[Export::Events] || exports[Export::History])
+        need = LogNeed::Whole;
+    if (exports[Export::Html]) need = LogNeed::ForPage;
+    if (need != LogNeed::None && !arguments.budget.empty()) need = LogNeed::WithinBudget;
     harness::Supervisor supervisor;
     const auto crash = supervisor.fork_and_wait();
     if (crash) {

@@ -62,7 +62,8 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
     const Duration length =
         std::min(settings.faults_for + settings.quiet,
                  options.until.value_or(sim::SimTime::never()) - sim::SimTime());
-    const std::uint64_t most = options.keep_messages ? records_with_messages : events_exported;
+    const bool is_dear = options.keep_messages || need == LogNeed::ForPage;
+    const std::uint64_t most = is_dear ? records_with_messages : events_exported;
     EventCounter counter;
     bool too_long = false;
     harness::RunOptions logged = options;
@@ -77,15 +78,15 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
         std::string text = harness::tell_story(outcome, settings.plan, story);
         return ToldRun{std::move(outcome), std::move(text)};
     }
-    if (need == LogNeed::Whole)
-        return Error{fmt::format("this run would have more than {} {}, which is the limit for "
-                                 "{}; leave these options out, or add --until {}s",
-                                 harness::grouped(most),
-                                 options.keep_messages ? "events and messages" : "events",
-                                 options.keep_messages ? "--verbose and --perfetto"
-                                                       : "--html, --events and --history",
-                                 counter.seconds_for(most / 2)),
-                     {}};
+    if (need != LogNeed::None)
+        return Error{
+            fmt::format("this run would have more than {} {}, which is the limit for "
+                        "{}; leave these options out, or add --until {}s",
+                        harness::grouped(most),
+                        options.keep_messages ? "events and messages" : "events",
+                        is_dear ? "--verbose, --html and --perfetto" : "--events and --history",
+                        counter.seconds_for(most / 2)),
+            {}};
     outcome.log = std::vector<harness::LoggedEvent>();
     return tell_long_run(scenario, outcome, options, story);
 }

@@ -15,11 +15,11 @@ inline constexpr std::uint64_t events_logged = 250'000;
 inline constexpr std::uint64_t events_explained = 2'000'000;
 /// Exports of longer runs are refused. Their logs would take several gigabytes.
 inline constexpr std::uint64_t events_exported = 20'000'000;
-/// The same for the events and messages of a log that keeps all messages.
+/// The same for the events and messages of a log that keeps all messages, or is for a page.
 inline constexpr std::uint64_t records_with_messages = 2'000'000;
 
 /// With `WithinBudget`, the user has limited the run in another way.
-enum class LogNeed : std::uint8_t { None, Whole, WithinBudget };
+enum class LogNeed : std::uint8_t { None, Whole, ForPage, WithinBudget };
 
 struct ToldRun {
     harness::Outcome outcome;  ///< has no log if the run was long and nobody needed the log

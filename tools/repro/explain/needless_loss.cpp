@@ -1,5 +1,6 @@
 // Explains why a healthy holder lost its lock or stayed idle, which workload.must_survive forbids.
 #include "core/base/format.hpp"
+#include "properties/progress/survival.hpp"
 #include "properties/progress/survival_check.hpp"
 #include "tools/repro/explain/telling.hpp"
 
@@ -72,6 +73,23 @@ void tell_reported_loss(Telling& t, const HoldTale& lost, Place renewed) {
                            : "a client library that gives up after its renewals have failed";
 }
 
+/// Returns false if the holder has not been paused since its last renewal.
+bool tell_long_pause(Telling& t, const HoldTale& lost, Place renewed) {
+    for (Place place = t.at; place > renewed; --place) {
+        const auto* event = std::get_if<sim::WorldEvent>(&t.log.at(place).what);
+        if (std::get_if<sim::Paused>(event) == nullptr || t.log.process(place) != lost.client)
+            continue;
+        t.pivot = fmt::format(
+            "{} was paused at {}, {} after {}. Its lease is {}.", t.name(lost.worker),
+            t.words.when(place), t.words.between(renewed, place),
+            renewed == lost.told ? "its grant" : "its last renewal", Phrases::span(t.settings.ttl));
+        t.looks_like = "a lease that is too short for this pause";
+        t.decide(place);
+        return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 void tell_needless_loss(Telling& t) {
@@ -106,6 +124,8 @@ void tell_needless_loss(Telling& t) {
     t.troubles(involved, renewed, t.at, Rank::Linked);
     t.elections(renewed, t.at, Rank::Linked);
 
+    if (kinds::holder_interrupted.describes(t.violation) && tell_long_pause(t, *lost, renewed))
+        return;
     if (t.log.event<events::LossTold>(t.at) == nullptr &&
         t.log.event<events::SessionEnded>(t.at) == nullptr)
         tell_silent_loss(t, *lost, renewed);

@@ -93,10 +93,14 @@ void tell_stuck_call(Telling& t) {
     const std::set<LockId> locks = t.mentions().of<LockId>();
     const Place end = t.by_event ? t.at : t.at + 1;
     const sim::ProcessId client = t.subject();
+    const std::set<SessionId> named = t.mentions().of<SessionId>();
+    if (locks.empty() && named.empty()) return;  // the call was to open a session
     SessionId session;
     for (Place place = end; !session && place-- > 0;)
         if (t.log.process(place) == client)
-            session = stuck_call::session_of_call(t.log, place, locks);
+            if (const SessionId one = stuck_call::session_of_call(t.log, place, locks);
+                named.empty() || named.contains(one))
+                session = one;
     // Models report neither the steps of a call, nor always their leaders.
     const SessionTale* tale = t.log.session(session);
     if (tale == nullptr || tale->opened == nowhere) return;
@@ -105,9 +109,9 @@ void tell_stuck_call(Telling& t) {
     t.step(last, Rank::Needed);
     for (const Place place : stuck_call::changes_of_leader(t.log, last, end))
         t.step(place, Rank::Linked);
-    add_fact(t, stuck_words(
-                    fmt::format("{}'s last {}", t.name(client), locks.empty() ? "renewal" : "call"),
-                    t.log, t.words, last, end));
+    add_fact(t, stuck_words(fmt::format("{}'s last {}", t.words.client(session),
+                                        locks.empty() ? "renewal" : "call"),
+                            t.log, t.words, last, end));
 }
 
 std::string tell_stuck_call(std::vector<MoveNote>& notes, const properties::Mentions& finding,

@@ -95,7 +95,7 @@ private:
 
     std::string harm() const {
         const Place until = std::min(older_.belief_end, newer_.belief_end);
-        const std::string who = older_.client == newer_.client
+        const std::string who = older_.worker == newer_.worker
                                     ? "two sessions of " + older() + " both"
                                     : fmt::format("{} and {} both", older(), newer());
         if (until == nowhere)

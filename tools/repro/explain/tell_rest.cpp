@@ -99,8 +99,8 @@ void tell_late_act(Telling& t) {
         session = asked->session;
         t.focus.locks.insert(asked->lock);
         t.harm = fmt::format("{} still believed that it held {} at {}, {} after its own deadline",
-                             t.name(client), t.words.lock(asked->lock), t.words.when(t.at),
-                             Phrases::span(asked->now - asked->deadline));
+                             t.name(t.log.at(t.at).actor()), t.words.lock(asked->lock),
+                             t.words.when(t.at), Phrases::span(asked->now - asked->deadline));
         if (const HoldTale* hold = t.log.hold(asked->token, t.at, asked->lock)) {
             t.about(*hold);
             t.step(hold->told, Rank::Needed);
@@ -128,6 +128,7 @@ void tell_late_act(Telling& t) {
 
 void tell_liveness(Telling& t) {
     if (kinds::healthy_holder_lost.describes(t.violation) ||
+        kinds::holder_interrupted.describes(t.violation) ||
         kinds::holder_stays_idle.describes(t.violation))
         return tell_needless_loss(t);
     tell_evidence(t);

@@ -394,7 +394,7 @@ void tell_quorum(Telling& t) {
         t.harm = fmt::format(
             "{} renewed the lease of {} at {} without knowing whether it was still the leader: a "
             "new leader may grant the client's locks to others",
-            t.name(server), t.name(renewal->client), t.words.when(t.at));
+            t.name(server), t.words.client(renewal->session), t.words.when(t.at));
         const SessionTale* session = t.log.session(renewal->session);
         if (session == nullptr) return;
         const LeaseAccount account = account_for(t, *session);

@@ -148,7 +148,7 @@ private:
             t_.broke = t_.violation.evidence;
             return;
         }
-        const std::string whose = rival->client == writer.client
+        const std::string whose = rival->worker == writer.worker
                                       ? who + "'s earlier update"
                                       : t_.name(rival->worker) + "'s update";
         t_.harm = fmt::format("{} accepted {}'s write at {}{}, {} {}'s write from {}{}", store, who,

@@ -337,7 +337,10 @@ private:
                 {us(step.at), number_of(step.who()), shortened(step.text, 500), step.decisive});
         Json locks = Json::array();
         for (const LockId lock : why.locks) locks.push_back(lock.value);
+        Json named = Json::array();
+        for (const sim::ProcessId process : why.processes) named.push_back(number_of(process));
         return {{"id", properties::code_of(why.property)},
+                {"processes", named},
                 {"locks", locks},
                 {"at", us(why.at)},
                 {"harm", shortened(why.harm)},

@@ -157,6 +157,8 @@ if (!crowded) {
   for (const position of run.chain) if (run.events[position]) involved.add(run.events[position][1]);
   for (const [client] of gaps) involved.add(client);
   for (const [, a, b] of overlaps) involved.add(a).add(b);
+} else {
+  for (const id of run.explanation?.processes.slice(0, 6) ?? []) involved.add(id);
 }
 involved.delete(0);
 // Of a history, the page also shows where the involved clients wrote to.
