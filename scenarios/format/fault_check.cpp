@@ -171,7 +171,7 @@ void Checker::frequency(const sim::Fault& fault, const std::string& key) {
     if (fault.trigger && fault.trigger->where && fault.trigger->where->name == each_client)
         object(key + ".when.at", R"(found "each-client"; expected "any-client")");
     if (fault.frequency.empty()) return;
-    if (times_a_day(fault.frequency).value_or(0) <= 0)
+    if (frequency_of(fault.frequency).value_or(Frequency()).billionths == 0)
         object(
             key + ".frequency",
             fmt::format("found \"{}\"; expected a number above 0, and /hour, /day, /week, /month "

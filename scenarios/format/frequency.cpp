@@ -2,14 +2,14 @@
 
 #include "core/base/format.hpp"
 #include "scenarios/format/drawer.hpp"
+#include "scenarios/format/scenario_values.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace lockstep::scenario {
 
-double seconds_of_period(std::string_view period) {
-    constexpr double day = 86'400;
+std::int64_t seconds_of_period(std::string_view period) {
+    constexpr std::int64_t day = 86'400;
     if (period == "hour") return day / 24;
     if (period == "day") return day;
     if (period == "week") return 7 * day;
@@ -17,16 +17,15 @@ double seconds_of_period(std::string_view period) {
     return period == "year" ? 365 * day : 0;
 }
 
-std::optional<double> times_a_day(std::string_view frequency) {
-    const std::size_t slash = frequency.find_first_not_of("0123456789.");
-    if (slash == std::string_view::npos || frequency[slash] != '/') return std::nullopt;
-    const std::string_view number = frequency.substr(0, slash);
-    const double period = seconds_of_period(frequency.substr(slash + 1));
-    double times = 0;
-    const char* last = std::to_address(number.end());
-    const auto [end, error] = std::from_chars(std::to_address(number.begin()), last, times);
-    if (error != std::errc() || end != last || times > 1e6 || period == 0) return std::nullopt;
-    return times * (seconds_of_period("day") / period);
+std::optional<Frequency> frequency_of(std::string_view text) {
+    const std::size_t slash = text.find_first_not_of("0123456789.");
+    if (slash == std::string_view::npos || text[slash] != '/') return std::nullopt;
+    const std::int64_t period = seconds_of_period(text.substr(slash + 1));
+    Duration number;  // a second has as many nanoseconds as an event has billionths
+    if (period == 0 || parse(std::string(text.substr(0, slash)) + "s", number) ||
+        number > seconds(million))
+        return std::nullopt;
+    return Frequency{number.ns, period};
 }
 
 bool has_frequencies(const Scenario& scenario) {

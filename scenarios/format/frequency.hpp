@@ -13,8 +13,13 @@ namespace lockstep::scenario {
 inline constexpr std::string_view each_client = "each-client";
 
 /// Returns the length of an hour, day, week, month (30 days) or year, and zero for any other word.
-double seconds_of_period(std::string_view period);
-std::optional<double> times_a_day(std::string_view frequency);
+std::int64_t seconds_of_period(std::string_view period);
+
+struct Frequency {
+    std::int64_t billionths = 0;  ///< of an event
+    std::int64_t in_seconds = 1;
+};
+std::optional<Frequency> frequency_of(std::string_view text);
 
 bool has_frequencies(const Scenario& scenario);
 /// Returns the scenario in which each fault with a frequency happens once, at a time that the seed

@@ -374,6 +374,7 @@ std::string room_of(std::string_view path) {
     if (folder == "harness/meters" || folder == "harness/checks") return "harness";
     if (folder == "harness/demands") return "harness/verdict";
     if (folder == "tools/adversary/futures") return "tools/adversary";
+    if (folder == "tools/lease/month") return "tools/lease/scenario";
     if (folder == "tools/repro/migrations") return "tools/repro";
     if (folder == "tools/repro/explain/traces") return "tools/repro/explain";
     for (const std::string_view parent : {"scenarios/services/", "extras/models/"})

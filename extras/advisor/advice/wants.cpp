@@ -5,7 +5,6 @@
 #include "extras/advisor/advice/choice.hpp"
 #include "extras/advisor/advice/costs.hpp"
 #include "extras/advisor/advice/report.hpp"
-#include "scenarios/format/frequency.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/settings/decimal.hpp"
@@ -90,7 +89,7 @@ std::string amount_text(const Want& want, double value) {
     if (want.at_least > 0) return survived_text(value);
     if (unit == "s") return seconds_text(value);
     if (unit == "share") return fmt::format("{:.3g}%", value * 100);
-    const double period = scenario::seconds_of_period(want.period);
+    const double period = seconds_of(want.period);
     if (period > 0 && unit == "a month")
         return fmt::format("{} a {}", number_text(value * period / month_s), want.period);
     if (period > 0 && unit == "s a year")

@@ -1,9 +1,9 @@
 #include "extras/advisor/model/rate.hpp"
 
 #include "core/base/format.hpp"
-#include "scenarios/format/frequency.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
+#include "tools/lease/settings/targets.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -45,10 +45,10 @@ Result<Source> parse_rate(std::string_view option, std::string_view text, Durati
     if (slash == std::string_view::npos)
         return parse_lengths(option, data::trimmed(text), source) ? Result<Source>(source) : no;
     const std::size_t times = text.find('x', slash);
-    const auto rate = scenario::times_a_day(data::trimmed(text.substr(0, times)));
+    const auto rate = times_a_day(data::trimmed(text.substr(0, times)));
     const std::string_view period =
         data::trimmed(text.substr(slash + 1, times - std::min(times, slash + 1)));
-    if (scenario::seconds_of_period(period) == 0 && is_word(period))
+    if (seconds_of(period) == 0 && is_word(period))
         return Error{
             fmt::format(
                 "{}: '{}' is not a period; write hour, day, week, month or year, as in 4/year",
@@ -81,7 +81,7 @@ bool looks_like_rate(std::string_view text) {
     const bool is_file = std::filesystem::exists(number, unreadable);
     if (rest.starts_with("/"))
         return (!is_file && is_word(rest.substr(1, rest.find(' ') - 1))) ||
-               scenario::seconds_of_period(rest.substr(1, rest.find_first_of(" x") - 1)) > 0;
+               seconds_of(rest.substr(1, rest.find_first_of(" x") - 1)) > 0;
     return !is_file && parse_length("", number.substr(0, number.find(".."))).ok();
 }
 

@@ -7,6 +7,7 @@
 #include "scenarios/format/scenario_values.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/lease/settings/statistics.hpp"
+#include "tools/lease/settings/targets.hpp"
 
 #include <algorithm>
 #include <array>
@@ -86,7 +87,7 @@ Hazard hazard_of(const Scenario& scenario, std::size_t position) {
         .hits_one_worker = is_of_each || aim == "any-client" || scenario::is_client(scenario, aim),
         .hits_one_server =
             is_server && (cluster.group_size > 0 ? cluster.group_size : cluster.servers) >= 3,
-        .a_month = scenario::times_a_day(fault.frequency).value_or(0) * 30};
+        .a_month = times_a_day(fault.frequency).value_or(0) * 30};
     if (hazard.hits_one_worker && !is_of_each) hazard.a_month /= cluster.clients;
     hazard.fault.frequency.clear();
     return hazard;

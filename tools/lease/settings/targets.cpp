@@ -69,7 +69,7 @@ std::optional<double> bound_of(std::string_view text, const Metric& metric) {
     rest = data::trimmed(rest);
     if (metric.unit == "a month") {
         if (!rest.starts_with('/')) return std::nullopt;
-        const double period = scenario::seconds_of_period(rest.substr(1));
+        const double period = seconds_of(rest.substr(1));
         return period > 0 ? std::optional(*number * month_s / period) : std::nullopt;
     }
     if (metric.unit == "share") {
@@ -88,7 +88,7 @@ std::optional<double> bound_of(std::string_view text, const Metric& metric) {
     const double in_seconds = static_cast<double>(length.value().ns) / 1e9;
     if (metric.unit == "s") return slash == rest.npos ? std::optional(in_seconds) : std::nullopt;
     if (slash == rest.npos) return std::nullopt;
-    const double period = scenario::seconds_of_period(rest.substr(slash + 1));
+    const double period = seconds_of(rest.substr(slash + 1));
     return period > 0 ? std::optional(in_seconds * year_s / period) : std::nullopt;
 }
 
@@ -100,6 +100,17 @@ std::string_view example_of(const Metric& metric) {
 }
 
 }  // namespace
+
+std::optional<double> times_a_day(std::string_view frequency) {
+    return scenario::frequency_of(frequency).transform([](const scenario::Frequency& one) {
+        return static_cast<double>(one.billionths) / 1e9 *
+               (86'400 / static_cast<double>(one.in_seconds));
+    });
+}
+
+double seconds_of(std::string_view period) {
+    return static_cast<double>(scenario::seconds_of_period(period));
+}
 
 const std::vector<Metric>& metrics() {
     static const std::vector<Metric> all{

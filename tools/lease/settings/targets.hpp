@@ -16,6 +16,10 @@ inline constexpr double default_loss_cost_s = 600;
 /// A lease that survives a stated pause or outage should survive one that is this much longer.
 inline constexpr double stop_margin = 1.25;
 
+/// Parses a frequency such as "2/month".
+std::optional<double> times_a_day(std::string_view frequency);
+double seconds_of(std::string_view period);
+
 /// One figure of a setting, with the name that targets and tables use.
 struct Metric {
     std::string_view name;  ///< "losses", "crash takeover p99"
