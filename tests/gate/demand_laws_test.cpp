@@ -225,6 +225,7 @@ TEST_CASE("demand-laws: no key of a scenario is forgotten") {
                                        "workload.worker",
                                        "properties",
                                        "workload.must_survive",
+                                       "workload.no_interruptions",
                                        "workload.served_within",
                                        "workload.work_within"};
     // These tables only describe the world. Each of their keys is in force in every run.

@@ -15,9 +15,9 @@ TEST_CASE("resources: a lack of memory is named, and is no finding") {
     if (program::shell(limited + " version").code != 0)
         return skipped("a sanitizer needs more addresses");
     cases.write("s.toml", "cluster.locks = 100000");
-    for (const char* command :
-         {" run calm --set run.faults_for=5h --html r.html", " explore s.toml --seeds 2 --jobs 1",
-          " gate s.toml --jobs 1", " shrink s.toml --seed 1", " digest s.toml --seeds 1"}) {
+    for (const char* command : {" run calm --set run.faults_for=5h --budget 1h --html r.html",
+                                " explore s.toml --seeds 2 --jobs 1", " gate s.toml --jobs 1",
+                                " shrink s.toml --seed 1", " digest s.toml --seeds 1"}) {
         const Answer answer = program::shell(limited + command);
         INFO(command << "\n" << answer.out);
         CHECK(answer.code == 3);

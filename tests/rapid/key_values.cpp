@@ -123,6 +123,8 @@ Words KeyValues::names_for_free_text() const {
         all.emplace_back(sim::after_check);
     } else if (key_ == "fault[1].when.disk") {
         append(all, scenario::disk_operations);
+    } else if (key_ == "fault[1].frequency") {
+        all = {"4/day"};
     } else if (key_ == "operation[1].aim") {
         all = {"n1", "n2", "leader", "follower", "servers"};
     } else if (key_ == "marks.required") {

@@ -138,6 +138,8 @@ void FileDrawer::add_fault(ScenarioFile& file, const std::string& table) {
     std::vector<std::string> triggers;
     for (const std::string& key : keys) {
         if (file.values.contains(table + key) || scenario::stray_fault_key(fault, key)) continue;
+        // It excludes `at` and `when`.
+        if (key == "frequency" && (has_trigger || file.values.contains(table + "at"))) continue;
         if (KeyValues(service_of(file), table + key).makes_trigger())
             triggers.push_back(key);
         else if (key.starts_with("when.") ? has_trigger && luck_.below(2) == 0

@@ -41,8 +41,7 @@ TEST_CASE("explain: a lock delay that never began is not one that ends late") {
 TEST_CASE("explain: a refused log file has the reason of recovery, and no culprit") {
     FailureLog log;
     log.at(100, n2, events::Truncated{LogIndex(7)});
-    log.outcome().log.push_back(
-        {sim::SimTime{} + seconds(1), n2, harness::MessageLine{"finds a gap", true}});
+    log.noted(1'000, n2, {world::NoteKind::Refusal, "finds a gap"});
     const auto why = log.at(1'000, n2, events::StorageRefused{64}).why(PropertyId::Raft7);
     CHECK(contains(why.cause, "n2 finds a gap."));
     CHECK(shows_step(why, "from index 7 on"));
@@ -82,8 +81,9 @@ TEST_CASE("explain: different states show the snapshot, and do not blame an unre
     log.at(100, n1, sim::ProcessStopped{sim::CrashKind::Power});
     log.at(200, n2, events::SnapshotInstalled{LogIndex(8), Term(1), 0, 0});
     log.begin(n1).at(800, n2, events::Applied{LogIndex(9), Term(1), 1});
-    const auto why =
-        log.at(900, n1, events::Applied{LogIndex(9), Term(1), 2}).why(PropertyId::Raft5);
+    const properties::Witness first = log.witness();
+    const auto why = log.at(900, n1, events::Applied{LogIndex(9), Term(1), 2})
+                         .why(PropertyId::Raft5, 0, "it was not so", "", {first});
     CHECK(shows_step(why, "installs a snapshot"));
     CHECK(admits_ignorance(why));
 }

@@ -132,11 +132,15 @@ public:
             if (!std::holds_alternative<events::Event>(logged.what) &&
                 !std::holds_alternative<sim::WorldEvent>(logged.what))
                 continue;
-            if (++ordinal == violation.ordinal) violation.at = logged.at;
+            if (++ordinal != violation.ordinal) continue;
+            violation.at = logged.at;
+            violation.process = logged.process;
         }
         return harness::explain(outcome_, settings_, violation);
     }
 
+    /// The last event, as a checker hands it over.
+    properties::Witness witness() const { return properties::Witness(ordinal_); }
     Outcome& outcome() { return outcome_; }
     scenario::Resolved& settings() { return settings_; }
 

@@ -43,9 +43,12 @@ TEST_CASE("explain: a follower is blamed for a wrong entry only if its leader ha
     for (const std::uint64_t leaders : {1, 2}) {
         FailureLog log;
         log.at(1, n3, entry_of(1)).at(2, n2, entry_of(leaders)).election(3, n2, 3);
-        for (const auto server : {n1, n2}) log.at(4, server, events::Applied{seventh, Term(2), 2});
+        const properties::Witness first =
+            log.at(4, n1, events::Applied{seventh, Term(2), 2}).witness();
+        log.at(4, n2, events::Applied{seventh, Term(2), 2});
         log.at(5, n3, events::CommitAdvanced{seventh, Term(3), 1, false});
-        says(log.at(5, n3, events::Applied{seventh, Term(1), 1}).why(PropertyId::Raft5),
+        says(log.at(5, n3, events::Applied{seventh, Term(1), 1})
+                 .why(PropertyId::Raft5, 0, "it was not so", "", {first}),
              {"n1 and n3 have", "n3 an entry of term 1",
               leaders == 2 ? "differs from its leader's" : unknown});
     }
@@ -147,7 +150,8 @@ TEST_CASE("explain: kinds of violations about snapshots and disks") {
     says(why(PropertyId::Raft7, "damaged-log-discarded"), {"its whole log", "unreadable"});
     log.at(7, n2, events::Recovered{}).at(8, n1, events::WouldRecover{});
     says(why(PropertyId::Cost2, "rewrites-queue-up"), {"by a snapshot", "vote=nobody", unknown});
-    says(why(PropertyId::Avail4, "follower-not-repaired"), {"n2 had stored its log", unknown});
+    says(log.why(PropertyId::Avail4, 0, "n2, n1", "follower-not-repaired", {n2}),
+         {"n2 had stored its log", unknown});
 }
 
 TEST_CASE("explain: a failed assertion has the last steps, and names only a process that ran") {

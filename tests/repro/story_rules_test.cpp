@@ -27,9 +27,10 @@ bool tells(const harness::Explanation& why, const std::string& words) {
 
 TEST_CASE("rules: the adversary's votes and elections carry their facts") {
     services::add_adversary();
-    const Outcome outcome =
-        harness::run(harness::load_scenario("adversary-raft", {"cluster.servers=3"}).value(), 1,
-                     {.keep_log = true});
+    const auto scenario = harness::load_scenario("adversary-raft", {"cluster.servers=3"}).value();
+    Outcome outcome;
+    for (std::uint64_t seed = 1; seed <= 5; ++seed)
+        outcome.log.append_range(harness::run(scenario, seed, {.keep_log = true}).log);
     const auto notes_of = [&](NoteKind kind) {
         return std::ranges::count_if(outcome.log, [kind](const harness::LoggedEvent& logged) {
             const auto& note = std::get<harness::MessageLine>(logged.what);
@@ -121,7 +122,7 @@ TEST_CASE("rules: the first line names the harm, and no report says how to waive
 
 TEST_CASE("rules: a story says who has ended a key in etcd") {
     const auto scenario = harness::load_scenario("etcd-operator-deletes-key", {}).value();
-    const Outcome outcome = harness::run(scenario, 1, {.keep_log = true});
+    Outcome outcome = harness::run(scenario, 1, {.keep_log = true});
     const auto noted = [&](NoteKind kind, const char* words) {
         return std::ranges::any_of(outcome.log, [&](const harness::LoggedEvent& logged) {
             const auto* note = std::get_if<harness::MessageLine>(&logged.what);
@@ -129,7 +130,10 @@ TEST_CASE("rules: a story says who has ended a key in etcd") {
         });
     };
     CHECK(noted(NoteKind::Erased, "deleted at the request of an operator"));
-    CHECK(noted(NoteKind::Eviction, "the record of worker-"));
+    const auto crashes = harness::load_scenario("etcd-library-takeovers", {}).value();
+    for (std::uint64_t seed = 1; seed <= 5; ++seed)
+        outcome.log.append_range(harness::run(crashes, seed, {.keep_log = true}).log);
+    CHECK(noted(NoteKind::Eviction, "expired with its lease"));
 }
 
 TEST_CASE("rules: only an unfinished shrink prints how it goes on") {

@@ -42,6 +42,9 @@ Explanation with_probes(Explanation told, const Outcome& outcome) {
                 story->insert(std::ranges::lower_bound(story->begin(), story->end() - 1, position,
                                                        {}, &ExplainedStep::position),
                               step);
+        const auto place = std::ranges::lower_bound(told.chain, step.position);
+        if (place != told.chain.end() && *place != step.position)
+            told.chain.insert(place, step.position);
     }
     told.begins = told.story.front().at;
     return told;

@@ -86,6 +86,7 @@ std::string changes_text(const FailureFacts& facts) {
 std::string commands_text(const FailureFacts& facts, const Paint& paint, std::size_t width) {
     // Print `reproduce` first. It needs no generated file, so it works on any machine.
     std::string out = command("reproduce", facts.again, paint);
+    if (facts.is_unfinished) out += command("go on", facts.go_on, paint);
     const bool lists_all = facts.lists_all_commands || facts.look.empty();
     if (lists_all && !facts.story_of.empty())
         out += command("this story", facts.story_again, paint);
@@ -156,7 +157,6 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     else if (!facts.before_end.story.empty())
         out += explanation_text(facts.before_end, facts.process_names, paint, width);
     out += labelled("shrunk", facts.reduction, paint, width);
-    if (facts.is_unfinished) out += command("go on", facts.go_on, paint);
     out += labelled("needs", settings_text(facts.needed_settings, facts.lists_all_changes), paint,
                     width);
     out += labelled("simplified", changes_text(facts), paint, width);

@@ -155,7 +155,7 @@ std::vector<Place> tell_delays(Telling& t) {
         places.push_back(delay.from);
     }
     if (!explains) return places;
-    if (!t.pivot.empty() && !t.pivot.ends_with('.')) t.pivot += '.';
+    if (!t.pivot.empty() && t.pivot.back() != '.') t.pivot += '.';
     add_fact(t, delay_sentence(t, delays.front()));
     t.looks_like.clear();
     t.delay_explains = true;

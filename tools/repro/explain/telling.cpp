@@ -33,8 +33,7 @@ Telling::Telling(const Chronicle& chronicle, const scenario::Resolved& resolved,
 
 sim::ProcessId Telling::subject() const {
     const std::set<sim::ProcessId> named = mentions().of<sim::ProcessId>();
-    if (named.contains(violation.process)) return violation.process;
-    return named.empty() ? sim::ProcessId() : *named.begin();
+    return named.empty() || named.contains(violation.process) ? violation.process : *named.begin();
 }
 
 void Telling::step(Place place, Rank rank, std::string text) {
