@@ -313,8 +313,8 @@ Scenario pinned(const Scenario& scenario, const Resolved& resolved) {
     std::vector<std::string> notes;
     Scenario s = scenario.draws.empty() ? scenario : choose(scenario, resolved.seed, notes);
     s.lease.ttl = {resolved.ttl, resolved.ttl};
-    // The library of a model may renew less often by itself. "auto" then stays.
-    if (resolved.renew_every <= resolved.ttl / 3) s.lease.renew_every = resolved.renew_every;
+    // The library of a model may have an interval of its own. "auto" then stays.
+    if (resolved.renew_every == resolved.ttl / 3) s.lease.renew_every = resolved.renew_every;
     s.raft.election_min = {resolved.election_min, resolved.election_min};
     s.raft.election_max = {resolved.election_max, resolved.election_max};
     s.raft.snapshot_every = {resolved.snapshot_every, resolved.snapshot_every};
