@@ -13,7 +13,7 @@ const std::string late_write = R"(lease.ttl = "3s"
 resource.fencing = "none"
 workload = { hold = "1s..2s", think = "1s..3s" }
 run.faults_for = "20s"
-fault = [{ kind = "gc-pause", aim = "holder", at = "8s", for = "8s", when.point = "before-write", when.at = "holder" }]
+fault = [{ kind = "gc-pause", aim = "trigger", at = "8s", for = "8s", when.point = "before-write" }]
 )";
 
 TEST_CASE("fleet: clients beyond 26 have numbers, and faults can name them") {

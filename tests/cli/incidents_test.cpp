@@ -222,7 +222,7 @@ TEST_CASE("incidents: work_within leaves out the workload's own times, and nothi
     in.write("crash.toml", crash);
     for (const char* workload : first_or_all(
              4, {"hold=9s --set workload.think=20s", "wait_max=100ms",
-                 "think=1s --set cluster.locks=8",
+                 "think=1s --set cluster.locks=3",
                  ("kind=cron --set workload.period=5s --set workload.hold=1s --set "
                   "resource.kind=mailer"),
                  "kind=herd --set workload.period=8s", "kind=append --set workload.hold=5s",

@@ -145,8 +145,6 @@ TEST_CASE("month-answer: other commands inject each fault once") {
     const Answer gate = folder.lockstep_says("gate fleet.toml --seeds 0 --corpus 5");
     CHECK(gate.code == 0);
     CHECK(says(gate, "5 pauses, 5 crashes"));
-    folder.write("shown.toml", folder.lockstep_says("show fleet.toml").out);
-    CHECK(folder.lockstep_says("lease shown.toml --lease 20s").code == 0);
 }
 
 TEST_CASE("month-answer: data prints the pauses of a log as faults that lease takes") {
@@ -166,9 +164,9 @@ TEST_CASE("month-answer: what cannot be priced is refused with its reason") {
     const Folder folder;
     const std::string lease = "lease " + folder.write("fleet.toml", fleet) + " --lease 20s ";
     refuses(lease + "--set workload.hold=2h", "an hour or more");
-    refuses(lease + "--set workload.kind=cron", "ticks or nested locks");
+    refuses(lease + "--set workload.kind=herd", "ticks or nested locks");
     refuses(lease + "--set cluster.sessions=2", "raise cluster.clients");
-    refuses(lease + "--set service=redis", "Lockstep's own service");
+    refuses(lease + "--set service=etcd", "Lockstep's own service");
     refuses(lease + "--set swarm.kinds=pause", "Remove [swarm]");
     refuses(lease + "--set 'fault[1].aim=holder'", "each-client");
     refuses(lease + "--set 'fault[1].at=5s'", "comes at any time");

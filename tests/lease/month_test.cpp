@@ -89,9 +89,11 @@ TEST_CASE("month: of 100 intervals, at least 90 contain the true value") {
 TEST_CASE("month: one holder is interrupted as often as the advice from logs says") {
     const std::string library = "service = \"lockstepd\"\nservice_settings.client = \"library\"\n";
     for (const bool is_embedded : first_or_all(1, {true, false})) {
-        const Report month = month_of(
-            (is_embedded ? "" : library) + "lease.renew_every = \"2s\"\n" + one_lock(daily_pauses),
-            "6s,9s");
+        const program::Folder folder;
+        folder.write("fleet.toml", (is_embedded ? "" : library) + one_lock(daily_pauses));
+        const Report month{nlohmann::json::parse(
+            folder.lockstep_says("lease fleet.toml --lease 6s,9s --renew 2s --json - 2>/dev/null")
+                .out)};
         const program::Answer logs = program::lockstep_says(fmt::format(
             "lease --pauses '4/day x 100ms..8s' --lease 6s,9s --renew 2s --span 3y --json - {} "
             "2>/dev/null",
@@ -188,7 +190,8 @@ TEST_CASE("month: an outage blocks a wanted lock for its length, even if all ses
             R"({ kind = "partition", aim = "servers", peers = ["clients"], frequency = "2/month", for = "100s" })"),
         "6s");
     CHECK(error_of(month.value("blocked_s"), 2 * 100) < 0.15);
-    CHECK(error_of(month.value("interruptions"), 2) < 0.25);
+    // A quarter of the jobs end before the holder's deadline, which is 4.9 s away on average.
+    CHECK(error_of(month.value("interruptions"), 2 * 0.75) < 0.25);
 }
 
 }  // namespace

@@ -297,7 +297,7 @@ TEST_CASE("lease-axes: each figure shows what it rests on") {
     CHECK(program::says({0, in.read("p/losses.svg")},
                         fmt::format("lease 2 s: {}<", row.at("leases_lost").get<int>())));
 
-    const Advice outage = sweep(in, "outage.toml --lease 30s --seeds 2");
+    const Advice outage = sweep(in, "outage.toml --lease 30s --seeds 2 --verbose");
     CHECK(outage.says("include retries"));
     CHECK(outage.says("more frequent than their interval suggests"));
 }

@@ -31,7 +31,8 @@ REPORTS = {
     "Logs": ["data probe.txt --json"],
     "Figures": ["run scenario.toml --json -"],
     "Comparisons": ["compare redis --faults paused-holder,no-faults --seeds 2 --shrink-for 100ms --json -"],
-    "Leases": ["lease --pauses '2/day x 2s..20s' --lease 10s..30s --points 3 --span 2d --now 15s/10s/2s --json -",
+    "Leases": [f"lease {ROOT}/examples/lease/fleet.toml --set cluster.clients=4 --lease 20s --json -",
+               "lease --pauses '2/day x 2s..20s' --lease 10s..30s --points 3 --span 2d --now 15s/10s/2s --json -",
                "lease --from lease-rtt.json --json -", "lease four-faults --lease 2s,10s --seeds 2 --json -"],
 }
 # These need a crash, a real server, a second version or a long run. So the test asks only whether

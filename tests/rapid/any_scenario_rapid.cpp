@@ -248,7 +248,6 @@ std::string complaint_about_warnings(const Scenario& scenario, const Outcome& ou
         return "";
     const scenario::Resolved run = harness::resolve(scenario, outcome.seed);
     Scenario calm = scenario::pinned(scenario, run);
-    if (run.recoverable) calm.run.quiet = run.quiet;  // a pinned renewal interval could shorten it
     // Remove only the faults that fired. The others stay, because they can affect the run's length.
     calm.faults.clear();
     const std::vector<std::size_t>& listed = run.listed_positions;

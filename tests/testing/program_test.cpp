@@ -121,7 +121,7 @@ TEST_CASE("commands: a repro names its worker, and another program refuses it") 
     bank.expect(0, "REPAIRED=1", "run r.toml", "as expected");
     bank.expect(0, "REPAIRED=1", "run calm --set cluster.clients=5", "as expected");
     refuses("replay " + bank.path() + "/r.toml", "add_workload(\"bank\"");
-    refuses("run calm --break soon", "expected `violation`");
+    refuses("run calm --break soon", "expected `decisive`, `violation`");
     refuses("run calm --break 1s", "no debugger");
 }
 

@@ -25,14 +25,14 @@ public:
         event(s, client, events::AcquireCalled{job, session, RequestSeq(1), Duration::max()});
     }
     void gets(std::int64_t s, sim::ProcessId client, SessionId session) {
-        event(s, client,
-              events::GrantTold{job, session, RequestSeq(1), FencingToken(s), LocalTime{}});
+        token_ = FencingToken(s);
+        event(s, client, events::GrantTold{job, session, RequestSeq(1), token_, LocalTime{}});
         event(
             s, client,
             events::AcquireReturned{job, session, RequestSeq(1), events::AcquireOutcome::Granted});
     }
     void releases(std::int64_t s, sim::ProcessId client, SessionId session) {
-        event(s, client, events::ReleaseCalled{job, session, FencingToken(1)});
+        event(s, client, events::ReleaseCalled{job, session, token_});
     }
     void event(std::int64_t s, sim::ProcessId process, const events::Event& event) {
         vacancy_.on_event({at(s), process}, event);
@@ -44,6 +44,7 @@ public:
 
 private:
     compare::Vacancy vacancy_;
+    FencingToken token_;
 };
 
 }  // namespace

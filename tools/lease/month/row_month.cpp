@@ -109,15 +109,11 @@ std::string RowEstimator::refusal() const {
 
 void RowEstimator::add_wishes(Wishes& wishes) const {
     if (!refusal().empty()) return;
-    // An error of 10 s a month, or of one interruption, decides nothing.
-    const auto narrow = [&](const Weights& weights, double negligible) {
-        const double error = std::max(estimator.sum(samples.terms, weights).value / 10, negligible);
-        estimator.narrow(samples.terms, weights, error, wishes);
-    };
-    narrow({question.loss_cost_s, 1, 0}, 10);
-    narrow(only_blocked, 10);
-    narrow(only_stalled, 10);
-    narrow({.interruption = 1}, 1);
+    // An error of one second a month, or of one interruption, decides nothing.
+    for (const Weights& weights : {Weights{question.loss_cost_s, 1, 0}, only_blocked, only_stalled,
+                                   Weights{.interruption = 1}})
+        estimator.narrow(samples.terms, weights,
+                         std::max(estimator.sum(samples.terms, weights).value / 10, 1.0), wishes);
     const RowMonth now = month();
     if (std::ranges::contains(now.targets, Proof::Missed)) return;
     for (std::size_t i = 0; i < now.targets.size(); ++i) {

@@ -40,7 +40,7 @@ void add_run(CommandLine& line) {
     add_value(command, "--until", arguments.until, "TIME",
               "Ends the run at this simulated time, such as 12.5s");
     add_value(command, "--break", arguments.break_at, "WHERE",
-              "Breakpoint for gdb: `decisive`, `violation`, or a simulated time");
+              "Stops gdb at `decisive`, `violation`, or a time");
     add_span(command, "--budget", arguments.budget,
              "Gives up after this much real time, such as 5m");
     add_file(command, "--events", arguments.events,
