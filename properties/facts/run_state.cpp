@@ -13,8 +13,11 @@ bool may_be_same_group(std::uint32_t one, std::uint32_t other) {
 
 /// Returns the latest entry with this key whose value fits, or the end.
 auto latest_with(auto& map, RunState::Key key, const auto& fits) {
-    for (auto entry = map.upper_bound(key); entry != map.begin() && (--entry)->first == key;)
+    auto [first, entry] = map.equal_range(key);
+    while (entry != first) {
+        --entry;
         if (fits(entry->second)) return entry;
+    }
     return map.end();
 }
 

@@ -55,6 +55,7 @@ public:
         End at_client{};
         End at_service{};
 
+        // NOLINTNEXTLINE(bugprone-unchecked-optional-access): a hold begins with one of the two
         const Stamp& began() const { return granted ? *granted : told.value(); }
         bool is_believed() const { return told && !at_client; }
         bool is_granted() const { return granted && !at_service; }

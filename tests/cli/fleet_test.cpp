@@ -68,7 +68,10 @@ workload = { hold = "3s..4s", served_within = "2s" })");
 TEST_CASE("fleet: a failure shrinks to the workers and the lock of its story") {
     for (const std::string cluster : {"clients = 60", "clients = 6, sessions = 10"}) {
         const Folder folder;
-        folder.write("s.toml", "cluster = { " + cluster + ", locks = 12 }\n" + late_write);
+        folder.write("s.toml", std::string("cluster = { locks = 12, ")
+                                   .append(cluster)
+                                   .append(" }\n")
+                                   .append(late_write));
         const Answer shrunk = folder.lockstep_says("shrink s.toml --seed 1 --out small.toml");
         INFO(shrunk.out);
         CHECK(says(shrunk, "clients to 2"));

@@ -9,6 +9,8 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/rapid.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <algorithm>
 #include <array>
 #include <map>

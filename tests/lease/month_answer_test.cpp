@@ -4,7 +4,10 @@
 namespace lockstep::test::month_answer {
 namespace {
 
-using namespace month_case;
+using month_case::daily_pauses;
+using month_case::one_lock;
+using month_case::Report;
+using month_case::weekly_crash;
 using program::Answer;
 using program::Folder;
 using program::refuses;

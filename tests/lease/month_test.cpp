@@ -15,7 +15,10 @@
 namespace lockstep::test::month {
 namespace {
 
-using namespace month_case;
+using month_case::daily_pauses;
+using month_case::one_lock;
+using month_case::Report;
+using month_case::weekly_crash;
 
 /// Samples in this program, so that script/mutants can plant a bug in it.
 Report month_of(const std::string& fleet, const char* leases, std::uint64_t seed = 1) {

@@ -4,6 +4,7 @@
 #include "core/base/joined.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "scenarios/format/scenario_fields.hpp"
+#include "support/text/lists.hpp"
 #include "tools/lease/month/month_choice.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/settings/amounts.hpp"
@@ -92,11 +93,9 @@ SweepView month_view(const ScenarioSweep& sweep) {
                       "takeover", "renewals", ""}},
         .legend = {
             "An interruption is a living worker that loses its lock. Figures are for the whole "
-            "fleet "
-            "and 30 days, and ± gives a 95% interval.",
+            "fleet and 30 days, and ± gives a 95% interval.",
             "A lock is blocked while a worker waits for it, and its owner is dead, has given up, "
-            "or "
-            "cannot be told. It is stalled if its owner is paused.",
+            "or cannot be told. It is stalled if its owner is paused.",
             "The cost is the blocked and stalled time, plus --loss-cost for each interruption.",
             "A lease survives a pause if no holder can lose its lock to it.",
             "The details split a cost by fault, length, and the role of the worker that is hit. A "

@@ -137,9 +137,9 @@ void add_close_faults(const ScenarioSweep& sweep, std::vector<std::string>& note
     std::vector<std::string> names;
     names.reserve(sweep.close_faults.size());
     for (const std::size_t i : sweep.close_faults)
-        names.push_back(
-            fmt::format("fault[{}] ({})", i + 1,
-                        *scenario::value_of(sweep.scenario, fmt::format("fault[{}].kind", i + 1))));
+        names.push_back(fmt::format(
+            "fault[{}] ({})", i + 1,
+            scenario::value_of(sweep.scenario, fmt::format("fault[{}].kind", i + 1)).value_or("")));
     notes.push_back(fmt::format(
         "{} always {} at the same time after an earlier fault, and so may meet only one point of "
         "the renewal cycle. Give `at` a range.",
