@@ -68,11 +68,11 @@ void DeadlineAudit::after(const client::Client& client, const client::Effects& e
     }
     if (!is_safe(client.deadline(), lease_start_, ttl_)) {
         const LocalTime start = std::max(lease_start_, last_answered_);
-        LOCKSTEP_DEMAND(kinds::deadline_within_lease, is_safe(client.deadline(), start, ttl_),
-                        "it sets the deadline of session {} to {} after it sent its last answered "
-                        "request; a lease of {}, less drift and margin, does not last so long",
-                        cite(session_), span_in_seconds(client.deadline() - start),
-                        span_in_seconds(ttl_));
+        LOCKSTEP_DEMAND(
+            kinds::deadline_within_lease, is_safe(client.deadline(), start, ttl_),
+            "it sets the deadline of session {} to {} after it first sent its last "
+            "answered request; a lease of {}, less drift and margin, does not last so long",
+            cite(session_), span_in_seconds(client.deadline() - start), span_in_seconds(ttl_));
         LOCKSTEP_DEMAND_RULE(kinds::deadline_without_renewal, false,
                              "it counts the lease of session {} from a request that is no renewal",
                              cite(session_));

@@ -8,7 +8,7 @@ void Endings::heard(const Stamp& stamp, SessionId session) {
     context_.ledger.checked(PropertyId::Keep1);
     if (context_.sessions.over(session)) return;
     context_.ledger.violated(kinds::false_session_end, stamp, [&] {
-        return fmt::format("client {} was told that its session {} is over; {}",
+        return fmt::format("client {} believes that its session {} is over; {}",
                            context_.name(stamp.process), cite(session),
                            context_.sessions.open(session)
                                ? "no server had applied the end of this session"

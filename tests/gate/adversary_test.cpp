@@ -33,6 +33,14 @@ TEST_CASE("adversary: each layer of the core keeps its promises, and they are at
     explore_each_layer(few_or_all("10", "50"));
 }
 
+TEST_CASE("adversary: each layer with locks tells when a grant begins") {
+    for (const std::string layer : {"server", "embedded", "node", "client"}) {
+        CAPTURE(layer);
+        const auto said = program::Folder().lockstep_says("run --verbose adversary-" + layer);
+        CHECK(says(said, "makes the grant of "));
+    }
+}
+
 TEST_CASE("adversary: the core keeps its promises under thousands of schedules", "[long]") {
     explore_each_layer("1000");
 }

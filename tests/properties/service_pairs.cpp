@@ -124,7 +124,7 @@ Pairs pairs_of_locks() {
               story.by(n1, opened(5, alice)).by(n1, expired(5, 9, 1));
               story.by(alice, SessionOverTold{SessionId(5)});
           },
-          "client alice was told that its session 5 is over; no server had applied the end of this "
+          "client alice believes that its session 5 is over; no server had applied the end of this "
           "session"}},
         {Wake1,
          {[](Story& story) { woken_at(story, 8); }, [](Story& story) { woken_at(story, 7); },

@@ -51,4 +51,23 @@ void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const event
     stage.add_note(server, {kind, text + stage.in_shard(group), {}, event.index()});
 }
 
+void tell_change_of_lock(Stage& stage, NodeId leader, const events::Event& event) {
+    const auto grant = [&](const auto& e) {
+        return fmt::format("the grant of lock {} to session {} (token {})", cite(e.lock),
+                           cite(e.session), cite(e.token));
+    };
+    std::visit(Overloaded{[&](const events::Granted& e) {
+                              stage.tell(NoteKind::Answer, leader, "makes {}", grant(e));
+                          },
+                          [&](const events::Released& e) {
+                              stage.tell(NoteKind::Answer, leader, "releases {}", grant(e));
+                          },
+                          [&](const events::HoldEnded& e) {
+                              stage.tell(NoteKind::Decision, leader, "ends {}, because of hold_max",
+                                         grant(e));
+                          },
+                          [](const auto&) {}},
+               event);
+}
+
 }  // namespace lockstep::services::adversary

@@ -2,6 +2,7 @@
 // Raft, only what the applications see is checked.
 #include "core/node/ask.hpp"
 #include "scenarios/format/age.hpp"
+#include "tools/adversary/decisions.hpp"
 #include "tools/adversary/futures/users.hpp"
 #include "tools/adversary/futures/wire_processes.hpp"
 #include "tools/adversary/server_cluster.hpp"
@@ -27,6 +28,11 @@ public:
 private:
     void act(Move::Kind kind, Host& host, Choices& choices) override;
     void receive(Host& host, Packet packet) override;
+    void on_step(Host& host) override {
+        if (!stage.tells() || !server_of(host).replica().leads()) return;
+        for (const events::Event& event : effects.events)
+            tell_change_of_lock(stage, host.id, event);
+    }
     void on_reply(NodeId server, NodeId caller, const wire::Reply& reply) override;
     std::string describe(const Packet& packet) const override {
         return packet.call == 0 ? Cluster::describe(packet)

@@ -50,6 +50,10 @@ public:
 
     /// Names a torn record that the server has kept, or else what is not synced yet.
     Clue clue() const { return clue(true); }
+    /// The same for a result of at_worst(). If that has the new names, the folder is not to blame.
+    Clue clue_of(const raft::wal::Promises& left) const {
+        return clue(at_worst_.size() < 2 || &left != &at_worst_.back());
+    }
     /// Checks that recovery accepts this result of at_worst().
     void check_accepted(const raft::wal::Promises& left);
 

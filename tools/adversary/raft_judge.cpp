@@ -406,7 +406,7 @@ void RaftJudge::check_disk(NodeId id) {
 }
 
 Clue RaftJudge::clue_of_loss(NodeId id, const raft::wal::Promises& left, Moment promised) const {
-    Clue clue = disks_.at(id.value - 1)->clue();
+    Clue clue = disks_.at(id.value - 1)->clue_of(left);
     const std::string when =
         promised.note == stage_.now.note
             ? ""

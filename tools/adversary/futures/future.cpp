@@ -10,7 +10,7 @@
 #include <utility>
 
 namespace lockstep::services::adversary::kinds {
-const Promise lock_never_free{Live3, "lock-never-free", harms::no_end,
+const Promise lock_never_free{Live3, "lock-never-free", harms::unserved,
                               "a grant or a delay that no timer ends, or servers that never "
                               "serve again"};
 const Promise waiter_never_served{
@@ -83,7 +83,7 @@ std::vector<sim::SimTime> Future::take_all(User& rival) {
         const auto request = rival.requests.find(lock);
         LOCKSTEP_PROMISE(stage_, kinds::lock_never_free,
                          request != rival.requests.end() && request->second.token,
-                         "the rival still waits for {}, {} after all faults have ended",
+                         "the rival has not got {}, {} after all faults have ended",
                          lock_name(stage_.settings, lock),
                          span_in_seconds(stage_.now.time - began_));
         grants.push_back(request->second.granted);

@@ -147,7 +147,7 @@ void add_faults_of_moves(Explanation& told, const Outcome& outcome,
          {Usurp, "a quick election of its successor"},
          {Win, "timers that fire late"},
          {Takeover, "a future in which a holder is cut off"},
-         {Healing, "a future in which an answer is lost"},
+         {Healing, "a future in which all faults end"},
          {Twin, "a future in which all servers restart"}}};
     const std::vector<scenario::Move> moves = services::adversary::moves_of(settings);
     std::vector<std::string> faults;

@@ -192,8 +192,12 @@ public:
 
 private:
     void reduce(const Outcome& /*first*/, Shrunk& result) override {
-        result.engine_settings = {scenario::moves_setting, services::adversary::layer.name,
-                                  services::adversary::length.name};
+        result.engine_settings = {scenario::moves_setting,
+                                  services::adversary::layer.name,
+                                  services::adversary::length.name,
+                                  services::adversary::coups.name,
+                                  services::adversary::lost_changes.name,
+                                  services::adversary::what_ifs.name};
         shrink_moves();
     }
     ScenarioSize size() const override {
