@@ -136,6 +136,7 @@ TEST_CASE("commands: gdb stops at the violation or at a time, and shows the work
     CHECK(
         (stop.contains("balance = std::optional") || stop.contains("balance = {<std::_Optional")));
     bank.expect(0, gdb, "run pause-past-lease --break violation", "time: the store accepted");
+    bank.expect(0, gdb, "run pause-past-lease --break decisive", "time: the decisive step");
     bank.expect(0, gdb, "run calm --break 5s", "stopped at 5.0");
 }
 
