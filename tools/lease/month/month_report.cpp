@@ -92,6 +92,7 @@ SweepView month_view(const ScenarioSweep& sweep) {
         .headings = {{"lease", "interruptions", "blocked", "stalled", "cost a month", "survives",
                       "takeover", "renewals", ""}},
         .legend = {
+            // NOLINTNEXTLINE(bugprone-suspicious-missing-comma)
             "An interruption is a living worker that loses its lock. Figures are for the whole "
             "fleet and 30 days, and ± gives a 95% interval.",
             "A lock is blocked while a worker waits for it, and its owner is dead, has given up, "
