@@ -41,6 +41,28 @@ TEST_CASE("adversary: each layer with locks tells when a grant begins") {
     }
 }
 
+TEST_CASE("adversary: a minimum time may end with a lock delay in only one twin") {
+    const program::Folder folder;
+    folder.write("s.toml", R"(service = "adversary"
+cluster = { servers = 5, clients = 3, locks = 3 }
+lease = { ttl = "10s", lock_delay = "826ms" }
+raft.snapshot_every = 7
+[service_settings]
+colliding_names = true
+joiners = 1
+layer = "client"
+shards = 2
+moves = """acquire n1 all 26969; acquire n4 all 39525; kill n3 all 0; acquire n1 all 55516; \
+  acquire leader 26 66843; elect n2 0 20524; kill n3 3 0; acquire n1 8 73421; \
+  acquire leader all 0; stall n3 all 0; acquire n5 all 11119; kill n2 all 0; mute n2 all 0; \
+  power-loss n1 all 0; elect n4 2 0; acquire n3 all 13506; wait n1 all 56076; \
+  release n5 all 1180; wait n2 all 0; release n2 all 21735; twin leader all 0"""
+)");
+    const auto said = folder.lockstep_says("run s.toml --seed 700322 --verbose");
+    CHECK(says(said, "after its minimum times"));
+    CHECK(said.code == 0);
+}
+
 TEST_CASE("adversary: the core keeps its promises under thousands of schedules", "[long]") {
     explore_each_layer("1000");
 }

@@ -100,9 +100,9 @@ void Cluster::play_twins(const Choices& choices) {
     imagine(choices, [&](Future& future) { first = future.play_restart(whole, "the whole log"); });
     imagine(choices, [&](Future& future) {
         const std::uint64_t last = compacted.front().snapshot.index.value;
-        future.compare(
-            future.play_restart(compacted, fmt::format("the snapshot up to entry {}", last)),
-            first);
+        const std::string what =
+            groups_ > 1 ? "their snapshots" : fmt::format("the snapshot up to entry {}", last);
+        future.compare(future.play_restart(compacted, what), first);
     });
 }
 

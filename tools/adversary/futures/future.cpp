@@ -267,13 +267,24 @@ Future::Restart Future::play_restart(const std::vector<raft::Stored>& logs, std:
     // Until then, the two logs may rightly differ in what their servers know to be committed.
     run_for(patience_, [this] { return is_settled(); });
     const Duration time_to_settle = stage_.now.time - began_;
-    return {time_to_settle, take_all(add_rival())};
+    bool has_minimum_time = false;
+    for (const WorldCopy::Host& host : world_.hosts)
+        for (std::uint32_t group = 0; group < world_.groups; ++group) {
+            const lock::Table& table = host.process->server(group).table();
+            table.for_each_lock([&](const lock::Hold& hold, Duration) {
+                const lock::Extras* extras = table.extras_of(hold.lock);
+                has_minimum_time |= extras != nullptr && extras->at_least.ns > 0;
+            });
+        }
+    return {time_to_settle, has_minimum_time, take_all(add_rival())};
 }
 
 void Future::compare(const Restart& from_snapshot, const Restart& from_log) {
     // A server may count a time from when it applies an entry, or from when it reads its snapshot.
-    const Duration allowed =
+    Duration allowed =
         std::max(from_snapshot.time_to_settle, from_log.time_to_settle) + stage_.settings.heartbeat;
+    // Then a lease may expire in only one twin before the close that awaits a minimum time.
+    if (from_log.has_minimum_time) allowed += longest_lock_delay(stage_.settings);
     for (std::size_t lock = 0; lock < from_log.grants.size(); ++lock) {
         const auto [early, late] =
             std::minmax(from_snapshot.grants.at(lock), from_log.grants[lock]);

@@ -53,6 +53,7 @@ public:
     void play_healing(const std::string& lost);
     struct Restart {
         Duration time_to_settle;
+        bool has_minimum_time;             ///< some grant had one by then
         std::vector<sim::SimTime> grants;  ///< to a rival, by lock
     };
     /// All servers start from these logs, and all clients are cut off. `what` describes the logs.
