@@ -41,7 +41,7 @@ TEST_CASE("adversary: each layer with locks tells when a grant begins") {
     }
 }
 
-TEST_CASE("adversary: a minimum time may end with a lock delay in only one twin") {
+TEST_CASE("adversary: a minimum time may end otherwise in each twin") {
     const program::Folder folder;
     folder.write("s.toml", R"(service = "adversary"
 cluster = { servers = 5, clients = 3, locks = 3 }

@@ -52,22 +52,32 @@ void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const event
 }
 
 void tell_change_of_lock(Stage& stage, NodeId leader, const events::Event& event) {
-    const auto grant = [&](const auto& e) {
+    // A leader that has restarted also applies old entries.
+    const auto tell = [&](NoteKind kind, const std::string& effect) {
+        stage.tell(kind, leader, "applies an entry that {}", effect);
+    };
+    const auto grant = [](const auto& e) {
         return fmt::format("the grant of lock {} to session {} (token {})", cite(e.lock),
                            cite(e.session), cite(e.token));
     };
-    std::visit(Overloaded{[&](const events::Granted& e) {
-                              stage.tell(NoteKind::Answer, leader, "makes {}", grant(e));
-                          },
-                          [&](const events::Released& e) {
-                              stage.tell(NoteKind::Answer, leader, "releases {}", grant(e));
-                          },
-                          [&](const events::HoldEnded& e) {
-                              stage.tell(NoteKind::Decision, leader, "ends {}, because of hold_max",
-                                         grant(e));
-                          },
-                          [](const auto&) {}},
-               event);
+    std::visit(
+        Overloaded{
+            [&](const events::Granted& e) { tell(NoteKind::Answer, "makes " + grant(e)); },
+            [&](const events::Released& e) { tell(NoteKind::Answer, "releases " + grant(e)); },
+            [&](const events::HoldEnded& e) {
+                tell(NoteKind::Decision, "ends " + grant(e) + ", because of hold_max");
+            },
+            [&](const events::Cancelled& e) {
+                if (e.effect != events::CancelEffect::ReleasedGrant) return;
+                tell(NoteKind::Answer, fmt::format("cancels the grant of lock {} to session {}",
+                                                   cite(e.lock), cite(e.session)));
+            },
+            [&](const events::SessionEnded& e) {
+                tell(NoteKind::Answer,
+                     fmt::format("ends session {}, and its grants", cite(e.session)));
+            },
+            [](const auto&) {}},
+        event);
 }
 
 }  // namespace lockstep::services::adversary
