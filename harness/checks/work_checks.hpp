@@ -30,6 +30,7 @@ public:
     bool applies() const { return check_.applies(); }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override {
+        check_.worker_ids.hear(stamp.worker, stamp.group, event);
         check_.on(in_group(stamp), event);
     }
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {

@@ -187,7 +187,9 @@ void SurvivalCheck::object(const GroupStamp& stamp, const Hold& hold, const Viol
     page_.violated(kind, stamp, [&] {
         cite(hold.client);
         cite(hold.lock);
-        return fmt::format("client {} had held lock {} since {}; {}", workers_.name_of(hold.client),
+        const sim::ProcessId worker = worker_ids.of(hold.client, hold.session, hold.group);
+        return fmt::format("client {} had held lock {} since {}; {}",
+                           worker_name(workers_.name_of(hold.client), worker),
                            workers_.name_of(hold.lock), say(Duration{hold.since.ns}), what);
     });
 }

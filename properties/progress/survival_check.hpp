@@ -5,6 +5,7 @@
 #include "properties/facts/hindrances.hpp"
 #include "properties/facts/ledger.hpp"
 #include "properties/facts/run_state.hpp"
+#include "properties/facts/worker_ids.hpp"
 #include "properties/progress/workers.hpp"
 #include "sim/world_events.hpp"
 
@@ -49,6 +50,9 @@ public:
     };
 
     SurvivalCheck(Terms terms, Workers workers, Hindrances hindrances, Ledger& ledger);
+
+    /// Lets the evidence name the worker, if a client has several.
+    WorkerIds worker_ids;
 
     bool applies() const { return terms_.must_survive || terms_.has_dropped; }
 

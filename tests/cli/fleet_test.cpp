@@ -63,6 +63,12 @@ TEST_CASE("fleet: two workers of one client have different names") {
     folder.write("wait.toml", R"(cluster = { clients = 1, sessions = 3 }
 workload = { hold = "3s..4s", served_within = "2s" })");
     CHECK(says(folder.lockstep_says("run wait.toml"), "client worker-a."));
+    folder.write("idle.toml", R"(cluster = { clients = 1, sessions = 3 }
+workload = { hold = "3s..4s", must_survive = true, mistake = "stops-when-disconnected" }
+fault = [{ kind = "failover", at = "10s" }])");
+    const Answer idle = folder.lockstep_says("run idle.toml");
+    CHECK(says(idle, " had held lock job"));
+    CHECK_FALSE(says(idle, "client worker-a had held"));
 }
 
 TEST_CASE("fleet: a failure shrinks to the workers and the lock of its story") {

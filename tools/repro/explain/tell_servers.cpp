@@ -409,7 +409,9 @@ void tell_quorum(Telling& t) {
     if (answered->lock) t.focus.locks.insert(answered->lock);
     t.harm = fmt::format(
         "{} answered {} at {} with a result that may be lost: no majority has it on disk",
-        t.name(server), t.name(answered->client), t.words.when(t.at));
+        t.name(server),
+        answered->session ? t.words.client(answered->session) : t.name(answered->client),
+        t.words.when(t.at));
     t.elections(0, t.at, Rank::Helpful);
     t.troubles({server}, 0, t.at, Rank::Helpful);
     tell_missing_copies(t, answered->applied);
