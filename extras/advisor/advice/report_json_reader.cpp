@@ -179,6 +179,8 @@ Input input(const Json& json) {
 }
 
 Sweep parsed(Json json, std::string& command) {
+    if (!json.contains("lockstep_lease"))
+        throw Nonsense{"it has no advice from logs. For a scenario, run `lease SCENARIO` again"};
     if (const int version = json.at("lockstep_lease").get<int>(); version < 1 || version > 4)
         throw Nonsense{"the file has another version of the format"};
     migrate_report(json);
