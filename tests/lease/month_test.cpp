@@ -62,8 +62,9 @@ TEST_CASE("month: incidents do not fall into step with jobs of one length") {
     std::string fleet = one_lock(weekly_crash);
     fleet.replace(fleet.find("clients = 4"), 11, "clients = 2");
     fleet.replace(fleet.find("10s..30s"), 8, "45s");
-    // The takeover has a mean of 25.25 s, and a mean square of 645. A dead waiter blocks the lock
-    // only after the holder has rested for 1.25 s, which leaves a mean square of 583.
+    // A dead holder blocks the lock for the takeover T, which is 25.25 s on average. A dead waiter
+    // blocks it for the part of T after the job of 45 s, and after the holder's rest of 1.25 s.
+    // That is (T - 1.25)² / 2 / 45 for a crash at a random time, and this square averages 583.
     CHECK(error_of(month_of(fleet, "30s").value("blocked_s"), 30 / 7.0 * (25.25 + 583.0 / 2 / 45)) <
           0.12);
 }

@@ -52,7 +52,7 @@ void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const event
 }
 
 void tell_change_of_lock(Stage& stage, NodeId leader, const events::Event& event) {
-    // A leader that has restarted also applies old entries.
+    // After a restart, a leader applies old entries again. So a note must not say "grants".
     const auto tell = [&](NoteKind kind, const std::string& effect) {
         stage.tell(kind, leader, "applies an entry that {}", effect);
     };

@@ -280,11 +280,12 @@ Future::Restart Future::play_restart(const std::vector<raft::Stored>& logs, std:
 }
 
 void Future::compare(const Restart& from_snapshot, const Restart& from_log) {
+    // A minimum time may end earlier in one twin. A waiter that is cut off can then get the lock in
+    // that twin, although its lease expires first in the other.
+    if (from_log.has_minimum_time) return;
     // A server may count a time from when it applies an entry, or from when it reads its snapshot.
     const Duration allowed =
         std::max(from_snapshot.time_to_settle, from_log.time_to_settle) + stage_.settings.heartbeat;
-    // That shifts a minimum time against the leases, and so can decide who gets a lock next.
-    if (from_log.has_minimum_time) return;
     for (std::size_t lock = 0; lock < from_log.grants.size(); ++lock) {
         const auto [early, late] =
             std::minmax(from_snapshot.grants.at(lock), from_log.grants[lock]);

@@ -30,7 +30,8 @@ struct Cell {
     RowTimes sampled_in;
     bool is_shared = false;      ///< all rows that survive its pauses use its samples
     bool may_interrupt = false;  ///< the client's times do not rule that out
-    /// Nothing proves that it is harmless, though it should be. A target must allow for that.
+    /// This fault should interrupt nobody, but only samples can show that. So the interval of the
+    /// interruptions reaches above zero, even if no sample has one.
     bool is_unproven = false;
     Duration gap = {};       ///< a random part of this comes before each attempt
     std::int64_t lanes = 1;  ///< incidents at the same time

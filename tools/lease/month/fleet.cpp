@@ -72,7 +72,8 @@ Hazard hazard_of(const Scenario& scenario, std::size_t position) {
     const sim::Fault& fault = scenario.faults[position];
     const std::string& aim = fault.aim.name;
     const bool is_of_each = aim == scenario::each_client;
-    // A server that keeps some of its links may stay the leader.
+    // A leader that loses only some links may go on leading, and so block all clients. Such a
+    // fault is therefore priced like one of the whole service.
     const bool is_whole =
         fault.direction == sim::Direction::Both &&
         (fault.peers.empty() || fault.peers == std::vector<std::string>{"others"});

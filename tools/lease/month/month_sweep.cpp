@@ -20,7 +20,7 @@ constexpr std::int64_t first_censuses = 5;
 constexpr std::int64_t most_censuses_in_a_run = 24;
 constexpr std::uint64_t most_censuses = 500;
 
-/// The rows of one scenario. Variants that differ only in --renew share their samples.
+/// All rows of the table that have the same scenario, whatever their lease and --renew.
 struct Group {
     const scenario::Scenario* scenario;
     Fleet fleet;

@@ -37,7 +37,7 @@ Duration census_time(const Fleet& fleet) {
     const scenario::DurationRange& think = fleet.calm.workload.think;
     const Duration turn = fleet.job + (think.min + think.max) / 2;
     return std::min(std::max(fleet.until_steady, turn * least_turns / fleet.calm.cluster.clients),
-                    seconds(21'600));
+                    seconds(3'600) * 6);
 }
 
 void plan_censuses(SampleRun& run, const Fleet& fleet, std::int64_t censuses) {
