@@ -27,7 +27,7 @@ if(CMAKE_SCRIPT_MODE_FILE)
 
 #include <cstddef>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 namespace {
 
 // Each array ends with a zero, which is not part of the text.
@@ -48,7 +48,7 @@ std::string_view page_frame() { return text_of(html, sizeof(html)); }
 std::string_view page_style() { return text_of(css, sizeof(css)); }
 std::string_view page_script() { return text_of(js, sizeof(js)); }
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline
 ]])
   return()
 endif()

@@ -37,7 +37,7 @@ private:
     void stop(sim::SimTime now) {
         if (std::exchange(stopped, true)) return;
         fmt::print(stderr, "\nlockstep: stopped at {} s of simulated time{}\n",
-                   seconds_text(now.ns), reason);
+                   text::seconds_text(now.ns), reason);
         (void)std::raise(SIGTRAP);
     }
 
@@ -94,7 +94,7 @@ std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, 
         scenario::parse(where + "s", time))
         return fmt::format(
             "found \"{}\"; expected {}`violation`, or a simulated time such as 12.5s",
-            printable(where), decisive ? "`decisive`, " : "");
+            text::printable(where), decisive ? "`decisive`, " : "");
     if (!is_debugged())
         return "no debugger is attached; put `gdb -ex run --args` before the program";
     RunOptions options;
@@ -116,7 +116,7 @@ std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, 
     if (point.stopped) return std::nullopt;
     return fmt::format(
         "nothing happens from {} s on, and the run ends at {} s; give an earlier time",
-        seconds_text(point.at.ns), seconds_text(outcome.simulated.ns));
+        text::seconds_text(point.at.ns), text::seconds_text(outcome.simulated.ns));
 }
 
 ShownToDebugger::ShownToDebugger(const sim::World& world) {

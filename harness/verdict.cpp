@@ -19,31 +19,31 @@ ExitCode exit_code(Status status) {
     return ExitCode::Violated;
 }
 
-void Verdict::add(Status status, std::string text, std::string fingerprint) {
+void OverallVerdict::add(Status status, std::string text, std::string fingerprint) {
     findings_.push_back({status, std::move(text), std::move(fingerprint)});
 }
 
-void Verdict::add_each(Status status, const std::vector<std::string>& texts) {
+void OverallVerdict::add_each(Status status, const std::vector<std::string>& texts) {
     for (const std::string& text : texts) add(status, text);
 }
 
-void Verdict::merge(const Verdict& other, std::string_view prefix) {
+void OverallVerdict::merge(const OverallVerdict& other, std::string_view prefix) {
     for (const Finding& one : other.findings_)
         add(one.status, std::string(prefix) + one.text, one.fingerprint);
 }
 
-void Verdict::accept(std::string_view fingerprint) {
+void OverallVerdict::accept(std::string_view fingerprint) {
     for (Finding& one : findings_)
         if (one.fingerprint == fingerprint) one.status = Status::Passed;
 }
 
-Status Verdict::status() const {
+Status OverallVerdict::status() const {
     Status worst = Status::Passed;
     for (const Finding& one : findings_) worst = std::max(worst, one.status);
     return worst;
 }
 
-std::vector<std::string> Verdict::texts(Status status) const {
+std::vector<std::string> OverallVerdict::texts(Status status) const {
     std::vector<std::string> all;
     for (const Finding& one : findings_)
         if (one.status == status) all.push_back(one.text);

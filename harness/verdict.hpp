@@ -32,7 +32,7 @@ public:
     void add(Status status, std::string text, std::string fingerprint = "");
     void add_each(Status status, const std::vector<std::string>& texts);
     /// Adds the other's findings, and puts `prefix` before their texts.
-    void merge(const Verdict& other, std::string_view prefix = "");
+    void merge(const OverallVerdict& other, std::string_view prefix = "");
     /// Lets the findings with this fingerprint pass. They stay listed, under Status::Passed.
     void accept(std::string_view fingerprint);
 
@@ -51,7 +51,7 @@ private:
     std::vector<Finding> findings_;
 };
 
-inline ExitCode exit_code(const Verdict& verdict) {
+inline ExitCode exit_code(const OverallVerdict& verdict) {
     return exit_code(verdict.status());
 }
 

@@ -8,4 +8,4 @@ target_compile_options(lockstep_lease_model PRIVATE ${lockstep_no_line_numbers})
 target_compile_definitions(lockstep_lease_model PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 lockstep_library(advisor COLD FOLDERS advice page LINKS lockstep::lease_model lockstep::lease
   HEADERS_OF nlohmann_json::nlohmann_json)
-lockstep_embed_text(lockstep_advisor extras/advisor/page/page_choice.js lease::choice_script)
+lockstep_embed_text(lockstep_advisor extras/advisor/page/page_choice.js advisor::choice_script)

@@ -24,7 +24,7 @@ std::string why_vacant(const CellRun& outcome) {
     for (const harness::FaultCount& fault : outcome.faults)
         if (fault.started > 0) seen.push_back(fault.kind);
     std::string text = fmt::format("Clients waited for {} while nobody held the lock{}{}.",
-                                   harness::long_span_text(outcome.vacancy),
+                                   text::long_span_text(outcome.vacancy),
                                    seen.empty() ? "" : ", after these faults: ", joined(seen));
     seen.clear();
     for (const auto& [mark, words] : causes)
@@ -73,11 +73,11 @@ std::string explain(const Trial& trial) {
         logged.until = report.first->at + seconds(1);
         const harness::Outcome logged_run = harness::run(scenario, sample.seed, logged);
         const scenario::Resolved settings = harness::resolve(scenario, sample.seed);
-        const harness::Explanation told = harness::explain(logged_run, settings, *report.first);
+        const repro::Explanation told = repro::explain(logged_run, settings, *report.first);
         // No holder can expect such an expiry, so the service is to blame.
         if (const auto* early =
                 early_expiry(outcome, report.first->at, trial.experiment.scale().takeover)) {
-            const harness::Explanation origin = harness::explain(logged_run, settings, *early);
+            const repro::Explanation origin = repro::explain(logged_run, settings, *early);
             if (origin.looks_like.empty())
                 return fmt::format("The service ended a lease too early: {}.", early->evidence);
             if (origin.looks_like != told.looks_like) return origin.cause;

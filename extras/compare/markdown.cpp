@@ -15,15 +15,15 @@
 namespace lockstep::compare {
 namespace {
 
-using harness::markdown_code;
-using harness::markdown_escaped;
-using harness::markdown_head;
-using harness::markdown_row;
+using text::markdown_code;
+using text::markdown_escaped;
+using text::markdown_head;
+using text::markdown_row;
 
 /// "[redis](#redis) `appendfsync=always`"
 std::string name_of(const Row& row) {
     std::string name =
-        fmt::format("[{}](#{})", markdown_escaped(row.service), harness::link_target(row.service));
+        fmt::format("[{}](#{})", markdown_escaped(row.service), text::link_target(row.service));
     for (const std::string& change : row.changes) name += " " + markdown_code(change);
     return name;
 }

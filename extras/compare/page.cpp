@@ -17,7 +17,7 @@
 namespace lockstep::compare {
 namespace {
 
-using harness::escaped;
+using text::escaped;
 
 constexpr std::string_view title = "Which lock survives what";
 
@@ -61,7 +61,7 @@ private:
             "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"/>\n"
             "<title>{0}</title>\n<style>\n{1}{2}{3}</style>\n</head>\n<body>\n<header>\n"
             "<h1>{0}</h1>\n<p>{4}</p>\n</header>\n<main>\n",
-            title, harness::palette(), harness::page_basics(), page_style(),
+            title, text::palette(), text::page_basics(), page_style(),
             escaped(introduction(comparison_)));
     }
 

@@ -10,7 +10,7 @@
 namespace lockstep::compare {
 
 /// Returns a table for each row.
-std::string queues_text(const Comparison& comparison, const harness::Printing& how);
+std::string queues_text(const Comparison& comparison, const text::Printing& how);
 
 /// Draws how many clients a release wakes, as a standalone SVG.
 std::string queues_plot(const Comparison& comparison);

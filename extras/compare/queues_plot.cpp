@@ -15,7 +15,7 @@
 namespace lockstep::compare {
 namespace {
 
-using lease::Place;
+using plot::Place;
 
 /// How many clients a release wakes, in the order of the queues.
 using Curve = std::vector<double>;
@@ -36,9 +36,9 @@ Curves curves_of(const Comparison& comparison) {
     return curves;
 }
 
-lease::Frame frame_of(const std::vector<Queue>& queues, const Curves& curves) {
-    lease::Extent x;
-    lease::Extent y;
+plot::Frame frame_of(const std::vector<Queue>& queues, const Curves& curves) {
+    plot::Extent x;
+    plot::Extent y;
     bool zero = false;
     for (const Queue& queue : queues) x.take(queue.waiters);
     for (const auto& [curve, names] : curves)
@@ -50,16 +50,16 @@ lease::Frame frame_of(const std::vector<Queue>& queues, const Curves& curves) {
     y.take(1);
     y.take(10);
     y.widen(1, 1.1);
-    lease::Frame frame;
+    plot::Frame frame;
     frame.area.top = 30;  // the plot has no legend
-    frame.x = lease::Scale::of(x.low, x.high, frame.area.left, frame.area.right);
-    frame.y = lease::Scale::with_zero(y.low, y.high, frame.area.bottom, frame.area.top,
-                                      zero ? lease::zero_band : 0);
+    frame.x = plot::Scale::of(x.low, x.high, frame.area.left, frame.area.right);
+    frame.y = plot::Scale::with_zero(y.low, y.high, frame.area.bottom, frame.area.top,
+                                     zero ? plot::zero_band : 0);
     return frame;
 }
 
 std::string label_of(const std::vector<std::string>& names) {
-    const std::string first = lease::shortened(names.front(), 32);
+    const std::string first = plot::shortened(names.front(), 32);
     return names.size() == 1 ? first : fmt::format("{} and {} more", first, names.size() - 1);
 }
 
@@ -68,10 +68,10 @@ std::string label_of(const std::vector<std::string>& names) {
 std::string queues_plot(const Comparison& comparison) {
     const std::vector<Queue>& queues = comparison.costs.front().queues;
     const auto curves = curves_of(comparison);
-    const lease::Frame frame = frame_of(queues, curves);
-    lease::Canvas canvas;
-    lease::draw_axes(canvas, frame, "clients that wait for the lock", "clients woken by a release");
-    lease::Labels labels(frame.area);
+    const plot::Frame frame = frame_of(queues, curves);
+    plot::Canvas canvas;
+    plot::draw_axes(canvas, frame, "clients that wait for the lock", "clients woken by a release");
+    plot::Labels labels(frame.area);
     for (const auto& [curve, names] : curves) {
         std::vector<Place> points;
         for (std::size_t i = 0; i < curve.size(); ++i)
@@ -85,8 +85,8 @@ std::string queues_plot(const Comparison& comparison) {
         labels.beside(points[points.size() / 2], 8, label_of(names), "line-text");
     }
     labels.draw(canvas);
-    return lease::svg_of(canvas, lease::plot_width, lease::plot_height,
-                         "Clients woken by a release, by the number of clients that wait", true);
+    return plot::svg_of(canvas, plot::plot_width, plot::plot_height,
+                        "Clients woken by a release, by the number of clients that wait", true);
 }
 
 }  // namespace lockstep::compare

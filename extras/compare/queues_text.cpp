@@ -10,8 +10,8 @@
 namespace lockstep::compare {
 namespace {
 
-using harness::Table;
-using harness::Tone;
+using text::Table;
+using text::Tone;
 
 constexpr const char* explanation =
     "One client after another holds the lock for 1 s, and the others wait. A woken client learns "
@@ -21,7 +21,7 @@ constexpr const char* explanation =
 
 }  // namespace
 
-std::string queues_text(const Comparison& comparison, const harness::Printing& how) {
+std::string queues_text(const Comparison& comparison, const text::Printing& how) {
     std::string out;
     for (std::size_t row = 0; row < comparison.rows.size(); ++row) {
         const Costs& costs = comparison.costs[row];
@@ -30,17 +30,16 @@ std::string queues_text(const Comparison& comparison, const harness::Printing& h
         for (const Queue& queue : costs.queues) {
             const auto cell = [&](double value) {
                 if (queue.effort.hand_overs.empty()) return Table::Cell{"-"};
-                return Table::Cell{
-                    harness::grouped(static_cast<std::uint64_t>(std::llround(value)))};
+                return Table::Cell{text::grouped(static_cast<std::uint64_t>(std::llround(value)))};
             };
-            table.row({{harness::grouped(queue.waiters)},
+            table.row({{text::grouped(queue.waiters)},
                        cell(queue.effort.woken_per_release()),
                        cell(costs.messages_per_turn(queue.effort))});
         }
         out += how.paint(Tone::Strong, full_name(comparison.rows[row])) + "\n" +
                table.text(how.paint, "  ", how.width) + "\n";
     }
-    return out + harness::wrapped(explanation, 0, how.width, how.paint, Tone::Faint) + "\n";
+    return out + text::wrapped(explanation, 0, how.width, how.paint, Tone::Faint) + "\n";
 }
 
 }  // namespace lockstep::compare

@@ -11,15 +11,15 @@ std::string lease_text(const Comparison& comparison, std::size_t row) {
     const Duration lease = comparison.costs[row].crash.lease.ttl.max;
     const systems::System* system = comparison.rows[row].system;
     if (!comparison.rows[row].has_lease) return "none";
-    std::string text = harness::span_text(lease);
+    std::string text = text::span_text(lease);
     if (system != nullptr && system->granted(lease) != lease)
-        text += fmt::format(" ({} needs {})", system->title,
-                            harness::span_text(system->granted(lease)));
+        text +=
+            fmt::format(" ({} needs {})", system->title, text::span_text(system->granted(lease)));
     for (std::size_t column = 0; column < comparison.columns.size(); ++column)
         if (const Trial& trial = comparison.trial(row, column);
             trial.impossible.empty() && trial.experiment.scale().lease != lease)
             text += fmt::format("; {}: {}", comparison.columns[column].title,
-                                harness::span_text(trial.experiment.scale().lease));
+                                text::span_text(trial.experiment.scale().lease));
     return text;
 }
 

@@ -23,12 +23,11 @@
 namespace lockstep::compare {
 namespace {
 
-std::optional<harness::Fingerprint> failure_of(const Trial& trial,
-                                               const harness::Outcome& outcome) {
+std::optional<repro::Fingerprint> failure_of(const Trial& trial, const harness::Outcome& outcome) {
     const auto property = property_of(trial.cell);
     for (const properties::Report& report : outcome.reports)
         if (report.id == property && report.first)
-            return harness::fingerprint_of(outcome, *report.first);
+            return repro::fingerprint_of(outcome, *report.first);
     return std::nullopt;
 }
 
@@ -52,7 +51,7 @@ bool write_story(const Comparison& comparison, std::size_t position, const Story
     const Sample sample = telling_sample(trial);
     scenario::Scenario scenario = trial.experiment.at(sample.strength);
     std::uint64_t seed = sample.seed;
-    harness::TimelineOptions page;
+    repro::TimelineOptions page;
     page.title = fmt::format(
         "{}: {}",
         joined(std::vector{comparison.rows[row].service, joined(comparison.rows[row].changes)},
@@ -62,11 +61,11 @@ bool write_story(const Comparison& comparison, std::size_t position, const Story
 
     auto why = failure_of(trial, harness::run(scenario, seed));
     if (why) {
-        why->cause = harness::CauseFinder(scenario, seed).cause_of(*why);
-        harness::ShrinkOptions shrinking;
+        why->cause = repro::CauseFinder(scenario, seed).cause_of(*why);
+        repro::ShrinkOptions shrinking;
         shrinking.budget = options.shrink_for;
         shrinking.with_excused = true;
-        harness::Shrunk shrunk = harness::shrink(scenario, seed, *why, shrinking);
+        repro::Shrunk shrunk = repro::shrink(scenario, seed, *why, shrinking);
         scenario = std::move(shrunk.scenario);
         seed = shrunk.seed;
     }
@@ -75,19 +74,19 @@ bool write_story(const Comparison& comparison, std::size_t position, const Story
     logged.keep_messages = true;
     const harness::Outcome outcome = harness::run(scenario, seed, logged);
     const scenario::Resolved settings = harness::resolve(scenario, seed);
-    if (const auto* violation = why ? harness::violation_of(outcome, *why) : nullptr) {
-        page.explanation = harness::explain_repro(outcome, settings, *violation);
+    if (const auto* violation = why ? repro::violation_of(outcome, *why) : nullptr) {
+        page.explanation = repro::explain_repro(outcome, settings, *violation);
         scenario.story = page.explanation->harm + "\n\n" + page.explanation->cause;
-        const harness::Repro repro = harness::make_repro(scenario, outcome, *why);
+        const repro::Repro repro = repro::make_repro(scenario, outcome, *why);
         // Without a repro that replays, the page keeps the command for the whole run.
-        if (harness::replay_doubt(repro).empty()) {
-            const auto kept = harness::keep_repro(repro, options.folder, name + ".toml");
+        if (repro::replay_doubt(repro).empty()) {
+            const auto kept = repro::keep_repro(repro, options.folder, name + ".toml");
             if (!kept) return false;
             page.command = harness::repeat_command({kept.value(), {}, true}, seed);
         }
     }
     return !posix::write_whole(file.string() + ".html",
-                               harness::timeline_html(outcome, settings, page));
+                               repro::timeline_html(outcome, settings, page));
 }
 
 }  // namespace

@@ -12,7 +12,7 @@ std::string strength_text(Strength strength, Unit unit) {
     if (unit == Unit::Percent) return scenario::text_of(Ppm{strength * 10});
     if (strength >= hour && strength % hour == 0) return fmt::format("{} h", strength / hour);
     if (strength >= 10 * minute) return fmt::format("{} min", strength / minute);
-    return harness::span_text(milliseconds(strength));
+    return text::span_text(milliseconds(strength));
 }
 
 std::vector<Strength> strengths_below(Strength limit) {

@@ -19,9 +19,9 @@
 namespace lockstep::compare {
 namespace {
 
-using harness::Printing;
-using harness::Table;
-using harness::Tone;
+using text::Printing;
+using text::Table;
+using text::Tone;
 using Align = Table::Align;
 
 constexpr std::size_t indent = 2;
@@ -187,7 +187,7 @@ std::string costs(const Comparison& comparison, const Printing& how) {
     return fmt::format(
         "{}\n{}\n{}", how.paint(Tone::Strong, "What a lock costs"), rows.text(),
         std::string(indent, ' ') +
-            harness::wrapped(table.explanation, indent, how.width, how.paint, Tone::Faint) + "\n");
+            text::wrapped(table.explanation, indent, how.width, how.paint, Tone::Faint) + "\n");
 }
 
 std::string finding_text(const Comparison& comparison, const Finding& finding,
@@ -204,7 +204,7 @@ std::string finding_text(const Comparison& comparison, const Finding& finding,
     }
     out += table.text(how.paint, margin, how.width);
     const auto line = [&](const std::string& text) {
-        if (!text.empty()) out += margin + harness::wrapped(text, deeper, how.width) + "\n";
+        if (!text.empty()) out += margin + text::wrapped(text, deeper, how.width) + "\n";
     };
     const std::size_t first = finding.rows.front();
     line(comparison.trial(first, finding.column).why);
@@ -235,12 +235,12 @@ std::string table_text(const Comparison& comparison, const Printing& how) {
     if (comparison.exploration.interrupted)
         out += fmt::format(
             "\n{}: interrupted after {} runs; \"-\" stands for what was not measured\n",
-            how.paint(Tone::Warn, "undecided"), harness::grouped(comparison.exploration.done));
+            how.paint(Tone::Warn, "undecided"), text::grouped(comparison.exploration.done));
     else if (comparison.exploration.done < comparison.exploration.total)
         out += fmt::format("\n{}: only {} of {} runs have finished\n",
                            how.paint(Tone::Warn, "undecided"),
-                           harness::grouped(comparison.exploration.done),
-                           harness::grouped(comparison.exploration.total));
+                           text::grouped(comparison.exploration.done),
+                           text::grouped(comparison.exploration.total));
     if (comparison.with_costs()) out += "\n" + costs(comparison, narrow);
     if (!how.verbose) return out + "\n--verbose gives the cause and a repair of each bad result.\n";
     for (const Chapter& chapter : chapters_of(comparison))

@@ -8,6 +8,6 @@
 namespace lockstep::compare {
 
 /// Returns the comparison for a terminal. If verbose, explains each bad result.
-std::string table_text(const Comparison& comparison, const harness::Printing& how);
+std::string table_text(const Comparison& comparison, const text::Printing& how);
 
 }  // namespace lockstep::compare

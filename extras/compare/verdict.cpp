@@ -15,7 +15,7 @@ namespace {
 /// Rounds to tenths of a second.
 std::string stuck_text(Duration stuck) {
     const Duration tenth = milliseconds(100);
-    return harness::span_text(tenth * ((stuck.ns + tenth.ns / 2) / tenth.ns));
+    return text::span_text(tenth * ((stuck.ns + tenth.ns / 2) / tenth.ns));
 }
 
 std::string fencing_text(const std::optional<Cell>& fenced) {
@@ -25,8 +25,8 @@ std::string fencing_text(const std::optional<Cell>& fenced) {
 }
 
 std::string harm_text(const Cell& cell, const std::optional<Cell>& fenced, Harm harm) {
-    const std::string count = fmt::format("in {} of {}", harness::grouped(cell.harm(harm).runs),
-                                          harness::grouped(cell.runs()));
+    const std::string count =
+        fmt::format("in {} of {}", text::grouped(cell.harm(harm).runs), text::grouped(cell.runs()));
     switch (harm) {
         case Harm::LostUpdate:
             return fmt::format("lost updates {}{}", count, fencing_text(fenced));
@@ -65,10 +65,10 @@ std::string held_text(const Trial& trial) {
     if (trial.experiment.searches())
         text += fmt::format(" up to {},",
                             strength_text(cell.strongest(), trial.experiment.dial().unit));
-    text += fmt::format(" in {} run{}", harness::grouped(cell.runs()), cell.runs() == 1 ? "" : "s");
+    text += fmt::format(" in {} run{}", text::grouped(cell.runs()), cell.runs() == 1 ? "" : "s");
     if (!trial.experiment.scale().renews) text += ", if the work ends before the lease";
     if (cell.exercise().idle > 0)
-        text += "; no work for up to " + harness::long_span_text(cell.exercise().extremes.idle);
+        text += "; no work for up to " + text::long_span_text(cell.exercise().extremes.idle);
     return text;
 }
 
@@ -113,17 +113,17 @@ bool is_bad(const Trial& trial) {
     return grade == Grade::Bad || grade == Grade::Fenced;
 }
 
-harness::Tone tone_of(Grade grade) {
+text::Tone tone_of(Grade grade) {
     switch (grade) {
         case Grade::Good:
-            return harness::Tone::Good;
+            return text::Tone::Good;
         case Grade::Unproven:
         case Grade::Fenced:
-            return harness::Tone::Warn;
+            return text::Tone::Warn;
         case Grade::Bad:
-            return harness::Tone::Bad;
+            return text::Tone::Bad;
         case Grade::NotExercised:
-            return harness::Tone::Faint;
+            return text::Tone::Faint;
     }
     LOCKSTEP_ASSERT(false, "grade {}", static_cast<int>(grade));
 }
@@ -167,8 +167,8 @@ std::string figure_of(const Trial& trial) {
     if (const auto point = trial.points.find(*worst); point != trial.points.end())
         return "from " + strength_text(point->second.strength, unit);
     if (*worst == Harm::Stuck && cell.stuck().ns > 0) return "for " + stuck_text(cell.stuck());
-    return fmt::format("{} of {}", harness::grouped(cell.harm(*worst).runs),
-                       harness::grouped(cell.runs()));
+    return fmt::format("{} of {}", text::grouped(cell.harm(*worst).runs),
+                       text::grouped(cell.runs()));
 }
 
 std::string brief_of(const Trial& trial) {
@@ -180,10 +180,9 @@ std::string repaired_verdict_of(const Trial& trial) {
     if (!trial.repair || !trial.repaired) return "";
     if (trial.repaired->runs() == 0) return "the fault no longer happens";
     if (trial.repair->guards)
-        return fmt::format("no lost updates in the {} that had some",
-                           trial.repaired->runs() == 1
-                               ? "run"
-                               : harness::grouped(trial.repaired->runs()) + " runs");
+        return fmt::format(
+            "no lost updates in the {} that had some",
+            trial.repaired->runs() == 1 ? "run" : text::grouped(trial.repaired->runs()) + " runs");
     Trial after;
     after.experiment = trial.repair->experiment;
     after.cell = *trial.repaired;

@@ -20,7 +20,7 @@ enum class Grade : std::uint8_t {
 Grade grade_of(const Trial& trial);
 /// True if the lock or its data came to harm.
 bool is_bad(const Trial& trial);
-harness::Tone tone_of(Grade grade);
+text::Tone tone_of(Grade grade);
 
 /// "held", "lost", "fencing", "two", "stuck", "broken", "inconclusive" or "-"
 std::string word_of(const Trial& trial);

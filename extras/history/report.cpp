@@ -10,11 +10,11 @@
 namespace lockstep::history {
 namespace {
 
-using harness::counted;
-using harness::grouped;
-using harness::Paint;
-using harness::printable;
-using harness::Tone;
+using text::counted;
+using text::grouped;
+using text::Paint;
+using text::printable;
+using text::Tone;
 
 std::string head(const HistoryReport& report, const Paint& paint) {
     const std::string name = report.files.size() == 1
@@ -25,7 +25,7 @@ std::string head(const HistoryReport& report, const Paint& paint) {
         report.processes == 1 ? "1 process" : fmt::format("{} processes", report.processes));
     if (report.locks > 0) out += " on " + counted(report.locks, "lock");
     if (report.resources > 0) out += ", " + counted(report.resources, "resource");
-    out += fmt::format(", {}", harness::span_text(Duration{report.last_time - report.first_time}));
+    out += fmt::format(", {}", text::span_text(Duration{report.last_time - report.first_time}));
     const Terms& terms = report.terms;
     out += terms.clock_error == 0 ? "; one clock" : "; clock error " + span_text(terms.clock_error);
     if (terms.ttl > 0) out += ", TTL " + span_text(terms.ttl);
@@ -47,7 +47,7 @@ std::string instant(const HistoryReport& report, std::int64_t time) {
     const std::int64_t after = time - report.first_time;
     constexpr std::int64_t moment = 100'000'000;
     return report.last_time - report.first_time < moment ? span_text(after)
-                                                         : harness::seconds_text(after);
+                                                         : text::seconds_text(after);
 }
 
 std::string lines_text(const HistoryReport& report, const Evidence& evidence) {
@@ -160,9 +160,9 @@ std::string evidence_json(const HistoryReport& report, const Evidence& evidence)
     for (const std::uint64_t line : evidence.lines) {
         const char* comma = lines.empty() ? "" : ",";
         lines += fmt::format("{}{}", comma, number_in_file(line));
-        files += comma + history::quoted(printable(report.files[file_of(line)]));
+        files += comma + text::quoted(printable(report.files[file_of(line)]));
     }
-    JsonObject out;
+    text::JsonObject out;
     out.number("time", evidence.time)
         .number("after_first_line", evidence.time - report.first_time)
         .text("text", evidence.text)
@@ -173,7 +173,7 @@ std::string evidence_json(const HistoryReport& report, const Evidence& evidence)
 
 std::string finding_json(const HistoryReport& report, const Finding& finding) {
     const auto& property = properties::describe(finding.id);
-    JsonObject out;
+    text::JsonObject out;
     out.text("id", property.code)
         .text("name", property.name)
         .text("verdict", to_string(finding.state))
@@ -196,7 +196,7 @@ std::string finding_json(const HistoryReport& report, const Finding& finding) {
 std::string warnings_json(const HistoryReport& report) {
     std::string all;
     for (const Warning& warning : report.warnings) {
-        JsonObject out;
+        text::JsonObject out;
         out.text("kind", warning.kind)
             .number("duration", warning.duration)
             .raw("evidence", evidence_json(report, warning.evidence));
@@ -239,8 +239,8 @@ std::string report_text(const HistoryReport& report, const Paint& paint) {
 std::string report_json(const HistoryReport& report) {
     std::string files;
     for (const std::string& file : report.files)
-        files += (files.empty() ? "" : ",") + history::quoted(printable(file));
-    JsonObject out;
+        files += (files.empty() ? "" : ",") + text::quoted(printable(file));
+    text::JsonObject out;
     if (report.files.size() == 1)
         out.raw("file", files);
     else

@@ -8,7 +8,7 @@
 namespace lockstep::history {
 
 /// Describes the result for people: the verdicts with their evidence, and the lines that show it.
-std::string report_text(const HistoryReport& report, const harness::Paint& paint);
+std::string report_text(const HistoryReport& report, const text::Paint& paint);
 /// Returns the same as one JSON object.
 std::string report_json(const HistoryReport& report);
 

@@ -75,7 +75,7 @@ private:
         const sim::SimTime earliest = begins_ - seconds(10);
         std::set<sim::ProcessId> involved;
         for (const std::size_t place : places_) involved.insert(log_[place].process);
-        for (const harness::timeline::FaultSpan& fault : tracks_.model.faults) {
+        for (const repro::timeline::FaultSpan& fault : tracks_.model.faults) {
             const sim::ProcessId hit = fault.hits.front();
             const bool is_client =
                 tracks_.outcome.process_kinds[hit.value - 1] == sim::ProcessKind::Client;
@@ -94,9 +94,9 @@ private:
     sim::SimTime begins_;
 };
 
-harness::Explanation explanation_of(const Tracks::Result& tracks, const Finding& finding,
-                                    sim::SimTime at) {
-    harness::Explanation out;
+repro::Explanation explanation_of(const Tracks::Result& tracks, const Finding& finding,
+                                  sim::SimTime at) {
+    repro::Explanation out;
     const Story story(tracks, finding.violation, at);
     out.property = finding.id;
     out.at = at;
@@ -131,8 +131,8 @@ std::string title_of(const std::vector<std::string>& files) {
 
 std::string facts_of(const HistoryReport& report) {
     return fmt::format("recorded history · {} · {} operations of {} {}",
-                       harness::span_text(Duration{report.last_time - report.first_time}),
-                       harness::grouped(report.operations), report.processes,
+                       text::span_text(Duration{report.last_time - report.first_time}),
+                       text::grouped(report.operations), report.processes,
                        report.processes == 1 ? "process" : "processes");
 }
 
@@ -171,7 +171,7 @@ Result<std::string> timeline_page(const std::vector<HistoryFile>& files,
     checker.finish();
     Tracks::Result shown = tracks.finish(last);
 
-    harness::TimelineOptions options;
+    repro::TimelineOptions options;
     options.title = title_of(report.files);
     options.command = command;
     options.history = {facts_of(report), "", {}, shown.model.end, failure};
@@ -188,7 +188,7 @@ Result<std::string> timeline_page(const std::vector<HistoryFile>& files,
         options.explanation = explanation_of(shown, *violated, tracks.at(focus));
     scenario::Resolved settings;
     settings.has_tokens = shown.any_token;
-    return harness::timeline_html(shown.outcome, settings, options, shown.model);
+    return repro::timeline_html(shown.outcome, settings, options, shown.model);
 }
 
 }  // namespace lockstep::history

@@ -7,9 +7,9 @@
 namespace lockstep::history {
 namespace {
 
-using harness::timeline::Band;
-using harness::timeline::Belief;
-using harness::timeline::Write;
+using repro::timeline::Band;
+using repro::timeline::Belief;
+using repro::timeline::Write;
 
 /// Returns ", token 5", or nothing if there is no token.
 std::string token_text(const Maybe<std::uint64_t>& token) {
@@ -125,9 +125,8 @@ void Tracks::ended(const OpenCall& call, const End& end) {
         case Op::Renew:
             // After a late renewal, the process believes again that it has the lock.
             if (ok || no) notices(call.process, call.lock, end.time);
-            result_.model.renewals.push_back(
-                {client(call.process), at(call.time),
-                 ok || no ? at(end.time) : harness::timeline::open_end});
+            result_.model.renewals.push_back({client(call.process), at(call.time),
+                                              ok || no ? at(end.time) : repro::timeline::open_end});
             return put(no ? "loss-told" : "renewal-answered",
                        ok   ? "learns that its lease is renewed"
                        : no ? "learns that its lease is over"
@@ -257,7 +256,7 @@ void Tracks::forget_older_half() {
     const auto middle = said_.begin() + static_cast<std::ptrdiff_t>(said_.size() / 2);
     said_.erase(said_.begin(), middle);
     const sim::SimTime from = said_.front().at;
-    harness::timeline::Model& model = result_.model;
+    repro::timeline::Model& model = result_.model;
     std::erase_if(model.beliefs, [&](const auto& b) { return b.told < from; });
     std::erase_if(model.writes, [&](const auto& w) { return w.at < from; });
     std::erase_if(model.renewals, [&](const auto& r) { return r.sent < from; });
@@ -266,7 +265,7 @@ void Tracks::forget_older_half() {
 }
 
 Tracks::Result Tracks::finish(std::int64_t last_time) {
-    harness::timeline::Model& model = result_.model;
+    repro::timeline::Model& model = result_.model;
     model.end = at(last_time);
     for (auto& [key, belief] : expired_) model.beliefs.push_back(belief);
     for (Fault& fault : faults_) end_fault(fault, model.end);
@@ -279,9 +278,9 @@ Tracks::Result Tracks::finish(std::int64_t last_time) {
     std::ranges::stable_sort(model.beliefs, by_start);
     std::ranges::stable_sort(model.bands, by_start);
     std::ranges::stable_sort(model.faults, by_start);
-    std::ranges::stable_sort(model.renewals, {}, &harness::timeline::Renewal::sent);
+    std::ranges::stable_sort(model.renewals, {}, &repro::timeline::Renewal::sent);
     std::ranges::stable_sort(said_, {}, &Said::at);
-    harness::timeline::find_overlaps(model);
+    repro::timeline::find_overlaps(model);
     std::ranges::stable_sort(model.dangers, by_start);
 
     harness::Outcome& outcome = result_.outcome;

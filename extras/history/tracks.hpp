@@ -36,7 +36,7 @@ public:
 
     struct Result {
         harness::Outcome outcome;  ///< its log has the sentences as notes
-        harness::timeline::Model model;
+        repro::timeline::Model model;
         std::vector<std::uint64_t> lines;  ///< the line of each sentence; zero: no line says this
         bool any_token = false;
     };
@@ -57,7 +57,7 @@ private:
     struct Fault {
         std::string id;
         std::string kind;
-        harness::timeline::FaultSpan span;
+        repro::timeline::FaultSpan span;
     };
     /// What is known about a resource from its answers.
     struct Seen {
@@ -82,7 +82,7 @@ private:
     Result result_;
     std::map<std::pair<std::string, bool>, ProcessId> processes_;  ///< by name and "is a resource"
     /// Beliefs whose lease expired, by process and lock. Their processes may not know it yet.
-    std::map<std::pair<std::uint32_t, std::uint32_t>, harness::timeline::Belief> expired_;
+    std::map<std::pair<std::uint32_t, std::uint32_t>, repro::timeline::Belief> expired_;
     std::map<std::uint32_t, Seen> resources_;
     std::vector<Fault> faults_;  ///< not over yet
 };

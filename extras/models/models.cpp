@@ -20,7 +20,7 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace {
 
 class ModelRules final : public world::ServiceRules {
@@ -67,4 +67,4 @@ void add_models() {
               {.subject = "workers without a lock", .has_own_checks = false});
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

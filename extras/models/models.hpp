@@ -1,8 +1,8 @@
 #pragma once
 
-namespace lockstep::services {
+namespace lockstep::models {
 
 /// Adds the models of other locks to this program. A second call does nothing.
 void add_models();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -47,7 +47,7 @@ void note_standstill(const RunningServers& servers, const Referee& referee,
         if (seen.sent_to != 0)
             recorder.note_as(world::NoteKind::Standstill, process,
                              "at the end: last sent to {} at {}: {}", referee.name(seen.sent_to),
-                             harness::seconds_text(seen.sent_at.ns), to_string(seen.sent));
+                             text::seconds_text(seen.sent_at.ns), to_string(seen.sent));
     }
 }
 

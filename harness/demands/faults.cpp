@@ -161,7 +161,7 @@ std::uint64_t runs_with_random_kind(const Demand& demand, const Tally& tally) {
 
 std::string idle_text(const Demand& demand, std::uint64_t idle_runs, const Tally& tally) {
     std::string runs = tally.runs() == 1 ? "the run" : "one run";
-    if (idle_runs > 1) runs = counted(idle_runs, "run");
+    if (idle_runs > 1) runs = text::counted(idle_runs, "run");
     return fmt::format(
         "{} touched nothing, and does not count: {} had the same events without it. {}",
         demand.subject, runs, demand.advice);
@@ -174,7 +174,7 @@ std::string lack_of_effect(const Demand& demand, const Tally& tally) {
     return fmt::format(
         "{} never fired in {}. Check its aim, its time and its `when`. An aim such as \"holder\" "
         "misses if nobody has that role during the fault{}",
-        demand.subject, counted(tally.runs(), "run"), or_harmless);
+        demand.subject, text::counted(tally.runs(), "run"), or_harmless);
 }
 
 std::string lack_of_successor(const Demand& demand, const Tally& tally) {
@@ -185,7 +185,7 @@ std::string lack_of_successor(const Demand& demand, const Tally& tally) {
 }
 
 std::string lack_of_random_kind(const Demand& demand, const Tally& tally) {
-    const std::string runs = counted(tally.runs(), "run");
+    const std::string runs = text::counted(tally.runs(), "run");
     if (demand.subject.empty())
         return fmt::format("no random fault fired in {}. Raise run.faults_for, or remove [swarm]",
                            runs);

@@ -21,10 +21,11 @@ std::vector<std::string> unworkable_settings(const Effects& effects) {
     std::vector<std::string> parts;
     for (const auto& [effect, excuse] : obstacles) {
         if (effects[effect] == 0) continue;
-        const std::string runs = effects[Effect::Runs] == 1
-                                     ? ""
-                                     : fmt::format(" in {} of {} runs", grouped(effects[effect]),
-                                                   grouped(effects[Effect::Runs]));
+        const std::string runs =
+            effects[Effect::Runs] == 1
+                ? ""
+                : fmt::format(" in {} of {} runs", text::grouped(effects[effect]),
+                              text::grouped(effects[Effect::Runs]));
         parts.push_back(fmt::format("progress was not exercised{}{}, because {}. {}", runs,
                                     effects[Effect::Grants] == 0 ? ", and nobody got a lock" : "",
                                     row_of(excuse).reason, row_of(excuse).advice));

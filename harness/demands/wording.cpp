@@ -60,7 +60,7 @@ std::string lack_of_assumptions(const Demand& /*demand*/, const Tally& tally) {
             harm = fmt::format(
                 "the promise \"{}\" was broken with that excuse in {} of {} (first: seed {})",
                 properties::named_promise(broken.first_promise).words,
-                grouped(broken.with_excused_promise), counted(tally.runs(), "run"),
+                text::grouped(broken.with_excused_promise), text::counted(tally.runs(), "run"),
                 broken.first_seed);
         else if (broken.with_one_unjudged > 0 && !has_own_goal &&
                  !has_judged_a_promise(tally, broken))

@@ -30,8 +30,8 @@ std::string line_of(const Outcome& outcome, std::size_t i) {
                 return describe(names, w);
         },
         logged.what);
-    return fmt::format("{}  {}  {}", seconds_text(logged.at.ns), names.process(logged.process),
-                       what);
+    return fmt::format("{}  {}  {}", text::seconds_text(logged.at.ns),
+                       names.process(logged.process), what);
 }
 
 bool same(const Outcome& a, const Outcome& b) {

@@ -24,8 +24,8 @@ Error no_shard(std::string_view where, std::string_view found) {
 Result<Shard> parse(std::string_view where, std::string_view text) {
     const auto slash = text.find('/');
     if (slash == std::string_view::npos) return no_shard(where, text);
-    const auto index = whole_number_in(text.substr(0, slash));
-    const auto count = whole_number_in(text.substr(slash + 1));
+    const auto index = text::whole_number_in(text.substr(0, slash));
+    const auto count = text::whole_number_in(text.substr(slash + 1));
     if (!index || !count || *index == 0 || *index > *count || *count > most_shards)
         return no_shard(where, text);
     return Shard{*index, *count};
@@ -44,7 +44,7 @@ public:
     }
     bool has(const char* name) const { return !text(name).empty(); }
     Result<std::uint64_t> count(const char* name) const {
-        const auto n = whole_number_in(text(name));
+        const auto n = text::whole_number_in(text(name));
         if (n) return *n;
         return refusal(
             fmt::format("{} is '{}'; expected a whole number. To choose the part yourself, use "
@@ -152,7 +152,7 @@ Result<FoundShard> find_shard(const std::string& said,
     std::optional<std::uint64_t> count;
     const bool asks_scheduler = said == "auto" || said.starts_with("auto/");
     if (said.starts_with("auto/")) {
-        count = whole_number_in(std::string_view(said).substr(5));
+        count = text::whole_number_in(std::string_view(said).substr(5));
         if (!count || *count == 0 || *count > most_shards) return no_shard("--shard", said);
     } else if (!said.empty() && !asks_scheduler) {
         const auto shard = parse("--shard", said);

@@ -299,7 +299,7 @@ std::vector<std::string> Settled::not_checked(std::size_t subject) const {
     return all;
 }
 
-void Settled::add_to(Verdict& verdict) const {
+void Settled::add_to(OverallVerdict& verdict) const {
     std::vector<std::string> open;
     for (std::size_t i = 0; i < scenarios_.size(); ++i) {
         const OfScenario& one = scenarios_[i];
@@ -318,8 +318,9 @@ void Settled::add_to(Verdict& verdict) const {
         verdict.add(Status::Undecided,
                     fmt::format("{} of {} scenarios had no run", idle, scenarios_.size()));
     else if (open.size() > 1)
-        verdict.add(Status::Undecided, fmt::format("{}. That also holds for {}", open.front(),
-                                                   counted(open.size() - 1, "other scenario")));
+        verdict.add(Status::Undecided,
+                    fmt::format("{}. That also holds for {}", open.front(),
+                                text::counted(open.size() - 1, "other scenario")));
     else
         verdict.add_each(Status::Undecided, open);
 }

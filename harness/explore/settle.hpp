@@ -47,7 +47,7 @@ struct SettledDemand {
 class Settled {
 public:
     /// Adds the unmet demands, and then the open ones, unless the verdict has failed anyway.
-    void add_to(Verdict& verdict) const;
+    void add_to(OverallVerdict& verdict) const;
     const std::string& name(std::size_t subject) const { return scenarios_.at(subject).name; }
     std::span<const SettledDemand> demands(std::size_t subject) const;
     /// The texts of the unmet demands.

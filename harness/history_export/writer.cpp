@@ -53,14 +53,14 @@ private:
         SessionId passed;  ///< the session whose deadline passed last
     };
 
-    JsonObject line(Op op, Kind kind, const std::string& id) const;
+    text::JsonObject line(Op op, Kind kind, const std::string& id) const;
     /// A line about a grant.
-    JsonObject line(Op op, const std::string& id, const Held& held) const;
-    void add_token(JsonObject& line, FencingToken token) const {
+    text::JsonObject line(Op op, const std::string& id, const Held& held) const;
+    void add_token(text::JsonObject& line, FencingToken token) const {
         if (settings_.has_tokens) line.number("token", token.value);
     }
-    void put(const JsonObject& object);
-    void call(const JsonObject& object, Op op, const std::string& id);
+    void put(const text::JsonObject& object);
+    void call(const text::JsonObject& object, Op op, const std::string& id);
     bool end(const std::string& id);
     Client& client() { return clients_[process_]; }
     std::string lock_name(LockId lock) const { return outcome_.lock_names.at(lock.value - 1); }
@@ -107,8 +107,8 @@ std::string request_id(std::string_view what, SessionId session, std::uint64_t n
     return fmt::format("{}-{}-{}", what, session.value, number);
 }
 
-JsonObject Writer::line(Op op, Kind kind, const std::string& id) const {
-    JsonObject out;
+text::JsonObject Writer::line(Op op, Kind kind, const std::string& id) const {
+    text::JsonObject out;
     out.number("time", at_.ns).text("process", process_name(process_));
     if (!id.empty()) out.text("id", id);
     out.text("op", to_string(op));
@@ -116,19 +116,19 @@ JsonObject Writer::line(Op op, Kind kind, const std::string& id) const {
     return out;
 }
 
-JsonObject Writer::line(Op op, const std::string& id, const Held& held) const {
-    JsonObject out = line(op, Kind::Call, id);
+text::JsonObject Writer::line(Op op, const std::string& id, const Held& held) const {
+    text::JsonObject out = line(op, Kind::Call, id);
     out.text("lock", lock_name(held.lock));
     add_token(out, held.token);
     return out.number("session", held.session.value);
 }
 
-void Writer::put(const JsonObject& object) {
+void Writer::put(const text::JsonObject& object) {
     out_ += object.str();
     out_ += '\n';
 }
 
-void Writer::call(const JsonObject& object, Op op, const std::string& id) {
+void Writer::call(const text::JsonObject& object, Op op, const std::string& id) {
     put(object);
     client().open[id] = {op, ""};
 }
@@ -206,7 +206,7 @@ void Writer::on(const events::AcquireCalled& e) {
 void Writer::on(const events::GrantTold& e) {
     const std::string id = request_id("acquire", e.session, e.seq.value);
     if (!end(id)) return;
-    JsonObject ok = line(Op::Acquire, Kind::Ok, id);
+    text::JsonObject ok = line(Op::Acquire, Kind::Ok, id);
     add_token(ok, e.token);
     // The service ends a grant by itself after this time, even if the session is renewed.
     if (settings_.hold_max > Duration{}) ok.number("ttl", settings_.hold_max.ns);
@@ -342,7 +342,7 @@ void Writer::on(const events::WriteSent& e) {
     if (writes_.contains(e.op)) return;  // the write was sent again
     writes_[e.op] = {process_, id};
     const sim::ProcessId resource(e.resource.value);
-    JsonObject out = line(Op::Write, Kind::Call, id);
+    text::JsonObject out = line(Op::Write, Kind::Call, id);
     out.text("resource", process_name(resource));
     if (const std::string lock = guarded_by(resource); !lock.empty()) out.text("lock", lock);
     add_token(out, e.token);
@@ -363,7 +363,7 @@ void Writer::on(const events::WriteTold& e) {
 
 void Writer::on(const events::ReadAccepted& e) {
     const std::string id = fmt::format("read-{}", ++reads_);
-    JsonObject call = line(Op::Read, Kind::Call, id);
+    text::JsonObject call = line(Op::Read, Kind::Call, id);
     call.text("resource", process_name(process_));
     // A store that does not fence reads ignores their tokens.
     if (settings_.fencing == resource::Fencing::Fenced) call.number("token", e.token.value);
@@ -372,7 +372,7 @@ void Writer::on(const events::ReadAccepted& e) {
 }
 
 std::string Writer::write() {
-    JsonObject header;
+    text::JsonObject header;
     header.number("lockstep_history", std::uint64_t{1});
     // Otherwise, the first call of a session would count as its opening.
     const harness::ServiceEntry* const service = harness::find_service(settings_.service);

@@ -19,18 +19,18 @@ namespace lockstep::harness {
 namespace {
 
 using properties::PropertyId;
-using Align = Table::Align;
-using Cell = Table::Cell;
+using Align = text::Table::Align;
+using Cell = text::Table::Cell;
 
 /// The number of failures that --verbose prints for a scenario. The first failure of each kind is
 /// always printed, even beyond this number.
 constexpr std::size_t failures_printed = 5;
 
 Cell heading(std::string_view text) {
-    return {std::string(text), Tone::Faint};
+    return {std::string(text), text::Tone::Faint};
 }
-Cell number(std::uint64_t n, Tone tone_if_any = Tone::Plain) {
-    return {grouped(n), n > 0 ? tone_if_any : Tone::Plain};
+Cell number(std::uint64_t n, text::Tone tone_if_any = text::Tone::Plain) {
+    return {text::grouped(n), n > 0 ? tone_if_any : text::Tone::Plain};
 }
 
 /// If there are more scenarios, the table lists all of them only with --verbose.
@@ -48,22 +48,22 @@ Cell intended(const Tally& tally, PropertyId id) {
     if (property.violated == 0)
         return {fmt::format("{} ({}) NEVER REPRODUCED, although this scenario intends it",
                             failure_name(id), properties::code_of(id)),
-                Tone::Bad};
+                text::Tone::Bad};
     std::string text = fmt::format("{} ({}) reproduced in {} of {} runs, as this scenario intends",
                                    failure_name(id, property.first_kind), properties::code_of(id),
-                                   grouped(property.violated), grouped(tally.runs()));
+                                   text::grouped(property.violated), text::grouped(tally.runs()));
     const auto updates = tally.marks().find("write-accepted");
     if (id == PropertyId::Fence2 && updates != tally.marks().end())
-        text += fmt::format(": {} of {} updates", grouped(property.violations),
-                            grouped(updates->second.times));
-    return {std::move(text), Tone::Warn};
+        text += fmt::format(": {} of {} updates", text::grouped(property.violations),
+                            text::grouped(updates->second.times));
+    return {std::move(text), text::Tone::Warn};
 }
 
-std::string scenario_table(const SettledBatch& batch, const Printing& how, bool all) {
+std::string scenario_table(const SettledBatch& batch, const text::Printing& how, bool all) {
     const std::size_t columns = how.verbose ? 8 : 6;
     std::vector<Align> aligned(columns, Align::Right);
     aligned.front() = Align::Left;
-    Table table(std::move(aligned));
+    text::Table table(std::move(aligned));
     const auto add_row = [&](std::vector<Cell> cells) {
         // Steps and marks are for contributors.
         if (!how.verbose) cells = {cells[0], cells[1], cells[2], cells[3], cells[5], cells[7]};
@@ -84,70 +84,71 @@ std::string scenario_table(const SettledBatch& batch, const Printing& how, bool 
         for (const auto& [kind, fault] : tally.faults()) faults += fault.started;
         const auto reached = tally.marks_reached();
         const auto required = tally.marks_required();
-        add_row({{tally.scenario(), Tone::Strong},
+        add_row({{tally.scenario(), text::Tone::Strong},
                  number(tally.runs()),
-                 number(tally.as_expected(), Tone::Good),
-                 number(tally.failed(), Tone::Bad),
+                 number(tally.as_expected(), text::Tone::Good),
+                 number(tally.failed(), text::Tone::Bad),
                  number(tally.steps()),
-                 {long_span_text(tally.simulated())},
+                 {text::long_span_text(tally.simulated())},
                  {fmt::format("{}/{}", reached, required),
-                  reached < required ? Tone::Bad : Tone::Plain},
+                  reached < required ? text::Tone::Bad : text::Tone::Plain},
                  number(faults)});
         for (const std::string& what : tally.demands().not_required)
-            table.note({what, Tone::Faint});
+            table.note({what, text::Tone::Faint});
         for (const PropertyId id : tally.demands().violated) table.note(intended(tally, id));
     }
     return table.text(how.paint, "  ", how.width);
 }
 
-std::string fault_table(const Batch& batch, const Printing& how) {
+std::string fault_table(const Batch& batch, const text::Printing& how) {
     const auto all = fault_rows(batch);
     if (all.empty()) return "";
-    Table table({Align::Left, Align::Right, Align::Right, Align::Right});
+    text::Table table({Align::Left, Align::Right, Align::Right, Align::Right});
     table.row({heading("fault"), heading("planned"), heading("fired"), heading("missed")});
     for (const auto& [kind, fault] : all)
         table.row({{kind},
                    number(fault.planned),
-                   {grouped(fault.started),
-                    fault.started == 0 && fault.planned > 0 ? Tone::Bad : Tone::Plain},
+                   {text::grouped(fault.started),
+                    fault.started == 0 && fault.planned > 0 ? text::Tone::Bad : text::Tone::Plain},
                    number(fault.missed)});
     std::string out = "\n" + table.text(how.paint, "  ", how.width);
     std::vector<std::string> roles;
     for (const auto& [role, hits] : role_rows(batch))
-        roles.push_back(fmt::format("{} {}", role, grouped(hits)));
+        roles.push_back(fmt::format("{} {}", role, text::grouped(hits)));
     if (!roles.empty())
-        out += "  " + wrapped("faults that hit a role: " + joined(roles), 2, how.width) + "\n";
+        out +=
+            "  " + text::wrapped("faults that hit a role: " + joined(roles), 2, how.width) + "\n";
     const TriggerCount triggers = trigger_row(batch);
     if (triggers.waited > 0)
         out +=
             fmt::format("  faults that waited for a trigger: {}, trigger met: {}, never met: {}\n",
-                        grouped(triggers.waited), grouped(triggers.met),
-                        grouped(triggers.waited - triggers.met));
+                        text::grouped(triggers.waited), text::grouped(triggers.met),
+                        text::grouped(triggers.waited - triggers.met));
     return out;
 }
 
-std::string mark_table(const Batch& batch, const Printing& how) {
+std::string mark_table(const Batch& batch, const text::Printing& how) {
     const auto rows = mark_rows(batch);
     if (rows.empty()) return "";
-    Table table({Align::Left, Align::Right, Align::Right, Align::Right, Align::Left});
+    text::Table table({Align::Left, Align::Right, Align::Right, Align::Right, Align::Left});
     table.row({heading("mark"), heading("times"), heading("in runs"), heading("in scenarios"),
                heading("")});
     for (const auto& [mark, row] : rows) {
         const bool lacking = !row.lacking.empty();
-        table.row(
-            {{mark, lacking ? Tone::Bad : Tone::Plain},
-             number(row.times),
-             number(row.runs),
-             number(row.scenarios),
-             {row.required > 0 ? fmt::format("required by {}", row.required) : "", Tone::Faint}});
-        if (lacking) table.note({"NEVER REACHED by " + joined(row.lacking), Tone::Bad});
+        table.row({{mark, lacking ? text::Tone::Bad : text::Tone::Plain},
+                   number(row.times),
+                   number(row.runs),
+                   number(row.scenarios),
+                   {row.required > 0 ? fmt::format("required by {}", row.required) : "",
+                    text::Tone::Faint}});
+        if (lacking) table.note({"NEVER REACHED by " + joined(row.lacking), text::Tone::Bad});
     }
     return "\n" + table.text(how.paint, "  ", how.width);
 }
 
-std::string property_table(const Batch& batch, const Printing& how) {
-    Table table({Align::Left, Align::Left, Align::Right, Align::Right, Align::Right, Align::Right,
-                 Align::Right, Align::Right});
+std::string property_table(const Batch& batch, const text::Printing& how) {
+    text::Table table({Align::Left, Align::Left, Align::Right, Align::Right, Align::Right,
+                       Align::Right, Align::Right, Align::Right});
     table.row({heading("property"), heading(""), heading("held"), heading("violated"),
                heading("excused"), heading("not exercised"), heading("conclusive"),
                heading("checks")});
@@ -155,18 +156,19 @@ std::string property_table(const Batch& batch, const Printing& how) {
         const auto [sum, intended] = property_row(batch, id);
         const bool never = sum.held + sum.violated == 0;
         const auto& property = properties::describe(id);
-        table.row({{std::string(property.code), never ? Tone::Warn : Tone::Plain},
+        table.row({{std::string(property.code), never ? text::Tone::Warn : text::Tone::Plain},
                    {std::string(property.name)},
                    number(sum.held),
-                   {grouped(sum.violated), sum.violated > intended ? Tone::Bad
-                                           : sum.violated > 0      ? Tone::Warn
-                                                                   : Tone::Plain},
+                   {text::grouped(sum.violated), sum.violated > intended ? text::Tone::Bad
+                                                 : sum.violated > 0      ? text::Tone::Warn
+                                                                         : text::Tone::Plain},
                    number(sum.excused),
                    number(sum.not_exercised),
                    number(sum.judged),
                    number(sum.checks)});
         for (const auto& [assumption, runs] : sum.excused_by)
-            table.note({fmt::format("excused by {}: {}", assumption, grouped(runs)), Tone::Faint});
+            table.note({fmt::format("excused by {}: {}", assumption, text::grouped(runs)),
+                        text::Tone::Faint});
     }
     return "\n" + table.text(how.paint, "  ", how.width);
 }
@@ -186,15 +188,15 @@ std::string scenarios_text(const SettledBatch& batch) {
            (inconclusive > 0 ? fmt::format(", {} of them inconclusive", inconclusive) : "");
 }
 
-std::string overview_line(const ResultLine& line, const Printing& how) {
+std::string overview_line(const ResultLine& line, const text::Printing& how) {
     if (line.text.empty()) return "";
     return fmt::format("  {}  {}\n",
-                       how.paint(line.tone == Tone::Plain ? Tone::Faint : line.tone,
+                       how.paint(line.tone == text::Tone::Plain ? text::Tone::Faint : line.tone,
                                  fmt::format("{:<9}", line.label)),
-                       wrapped(line.text, 13, how.width));
+                       text::wrapped(line.text, 13, how.width));
 }
 
-std::string figures_text(const Tally& tally, const Printing& how) {
+std::string figures_text(const Tally& tally, const text::Printing& how) {
     std::string out;
     for (const auto& [label, text] : figure_lines(tally.figures()))
         out += overview_line({label, text}, how);
@@ -202,7 +204,7 @@ std::string figures_text(const Tally& tally, const Printing& how) {
 }
 
 /// Gives the promises and the figures of each scenario.
-std::string scenario_answers(const Batch& batch, const Printing& how) {
+std::string scenario_answers(const Batch& batch, const text::Printing& how) {
     std::string out;
     for (const Tally& tally : batch.tallies) {
         const std::string lines =
@@ -213,7 +215,8 @@ std::string scenario_answers(const Batch& batch, const Printing& how) {
     return out;
 }
 
-std::string overview(const SettledBatch& batch, const Printing& how, const std::string& subject) {
+std::string overview(const SettledBatch& batch, const text::Printing& how,
+                     const std::string& subject) {
     std::string out = overview_line({"tested", subject}, how);
     // The table of scenarios is shown unless there are many.
     if (batch.tallies.size() > scenarios_shown)
@@ -231,10 +234,10 @@ std::string overview(const SettledBatch& batch, const Printing& how, const std::
 }
 
 std::string failure_text(const Tally& tally, const Failure& failure, const Repeat& repeat,
-                         const Printing& how) {
+                         const text::Printing& how) {
     std::string out;
     const std::string head =
-        how.paint(Tone::Bad, fmt::format("FAIL  {} seed {}", tally.scenario(), failure.seed));
+        how.paint(text::Tone::Bad, fmt::format("FAIL  {} seed {}", tally.scenario(), failure.seed));
     if (failure.end != End::Finished)
         out += fmt::format("{}  {}: {}\n", head, failure.end == End::Stuck ? "stuck" : "crashed",
                            failure.end_detail);
@@ -242,15 +245,16 @@ std::string failure_text(const Tally& tally, const Failure& failure, const Repea
         const auto& property = properties::describe(report.id);
         out += fmt::format("{}  {} {}\n", head, property.code, property.name);
         if (report.first)
-            out += fmt::format("      {}\n",
-                               wrapped(fmt::format("at {}: {}", seconds_text(report.first->at.ns),
-                                                   report.first->evidence),
-                                       6, how.width));
+            out += fmt::format(
+                "      {}\n",
+                text::wrapped(fmt::format("at {}: {}", text::seconds_text(report.first->at.ns),
+                                          report.first->evidence),
+                              6, how.width));
     }
     return out + fmt::format("      reproduce: {}\n", repeat_command(repeat, failure.seed));
 }
 
-std::string failures_text(const Batch& batch, const Printing& how) {
+std::string failures_text(const Batch& batch, const text::Printing& how) {
     if (const auto kinds = kinds_in(batch); are_many(kinds, batch) && !how.verbose)
         return kinds_text(kinds, batch, how);
     std::string out;
@@ -262,58 +266,60 @@ std::string failures_text(const Batch& batch, const Printing& how) {
             out += failure_text(tally, *failure, batch.repeats[i], how);
         if (tally.failed() > printed)
             out += fmt::format("      further failed runs of {}: {}\n", tally.scenario(),
-                               grouped(tally.failed() - printed));
+                               text::grouped(tally.failed() - printed));
     }
     return out;
 }
 
-std::string end_line(const Batch& batch, Status status, const Printing& how) {
+std::string end_line(const Batch& batch, Status status, const text::Printing& how) {
     const Exploration& exploration = batch.exploration;
     const auto [runs, failed, steps, simulated, further] = totals(batch);
     const auto ms = std::max<std::int64_t>(exploration.elapsed.count(), 1);
-    std::string how_it_went = how.paint(Tone::Good, "all as expected");
+    std::string how_it_went = how.paint(text::Tone::Good, "all as expected");
     if (status == Status::Failed)
         how_it_went =
-            how.paint(Tone::Bad, fmt::format("{} of {} FAILED", grouped(failed), grouped(runs)));
+            how.paint(text::Tone::Bad,
+                      fmt::format("{} of {} FAILED", text::grouped(failed), text::grouped(runs)));
     else if (status == Status::Undecided)
-        how_it_went = how.paint(Tone::Warn, "undecided");
+        how_it_went = how.paint(text::Tone::Warn, "undecided");
     else if (status == Status::Inconclusive)
-        how_it_went = how.paint(Tone::Bad, "as expected, but inconclusive (see above)");
+        how_it_went = how.paint(text::Tone::Bad, "as expected, but inconclusive (see above)");
     // Count only new runs: stored results of an earlier exploration took no time in this one.
     const std::uint64_t new_runs = runs - std::min(runs, exploration.resumed);
     const std::uint64_t new_steps = steps - std::min(steps, exploration.resumed_steps);
     std::string out =
-        fmt::format("{} runs: {}; {} simulated in {} ({} runs/s", grouped(runs), how_it_went,
-                    long_span_text(simulated), span_text(milliseconds(ms)),
-                    grouped(new_runs * 1'000 / static_cast<std::uint64_t>(ms)));
+        fmt::format("{} runs: {}; {} simulated in {} ({} runs/s", text::grouped(runs), how_it_went,
+                    text::long_span_text(simulated), text::span_text(milliseconds(ms)),
+                    text::grouped(new_runs * 1'000 / static_cast<std::uint64_t>(ms)));
     if (how.verbose)
         out += fmt::format(", {} steps/s, plan epoch {}",
-                           grouped(new_steps * 1'000 / static_cast<std::uint64_t>(ms)),
+                           text::grouped(new_steps * 1'000 / static_cast<std::uint64_t>(ms)),
                            scenario::plan_epoch);
     out += ")\n";
     if (exploration.interrupted)
-        out += fmt::format("interrupted: {} of {} runs had finished\n", grouped(exploration.done),
-                           grouped(exploration.total));
+        out += fmt::format("interrupted: {} of {} runs had finished\n",
+                           text::grouped(exploration.done), text::grouped(exploration.total));
     if (exploration.ended_early)
-        out += fmt::format("--fail-fast: ended after {} of {} runs\n", grouped(runs),
-                           grouped(exploration.total));
+        out += fmt::format("--fail-fast: ended after {} of {} runs\n", text::grouped(runs),
+                           text::grouped(exploration.total));
     if (exploration.out_of_time)
         out += fmt::format("the budget is used up: {} of {} runs had finished\n",
-                           grouped(exploration.done), grouped(exploration.total));
+                           text::grouped(exploration.done), text::grouped(exploration.total));
     return out;
 }
 
-std::string notes_text(const SettledBatch& batch, const Printing& how) {
+std::string notes_text(const SettledBatch& batch, const text::Printing& how) {
     std::string out = overview_line({"note", further_runs_text(batch)}, how);
     if (batch.shard) return out;
     std::string unchecked;
     for (const std::string& line : unchecked_demands(batch, batch.settled))
-        unchecked += how.paint(Tone::Warn, "not checked  ") + wrapped(line, 13, how.width) + "\n";
+        unchecked += how.paint(text::Tone::Warn, "not checked  ") +
+                     text::wrapped(line, 13, how.width) + "\n";
     if (how.verbose || unchecked.empty()) return out + unchecked;
     if (totals(batch).failed > 0) return out;
-    return out +
-           overview_line(
-               {"note", "some demands were not checked (--verbose lists them)", Tone::Warn}, how);
+    return out + overview_line({"note", "some demands were not checked (--verbose lists them)",
+                                text::Tone::Warn},
+                               how);
 }
 
 }  // namespace
@@ -353,10 +359,11 @@ std::string further_runs_text(const Batch& batch) {
     const std::uint64_t runs = totals(batch).further;
     if (runs == 0) return "";
     return fmt::format("added {}, because the other runs had not met all demands",
-                       counted(runs, "fixed seed"));
+                       text::counted(runs, "fixed seed"));
 }
 
-std::string batch_text(const SettledBatch& batch, const Printing& how, const std::string& subject) {
+std::string batch_text(const SettledBatch& batch, const text::Printing& how,
+                       const std::string& subject) {
     std::string out = scenario_table(batch, how, how.verbose);
     if (how.verbose)
         out += scenario_answers(batch, how) + fault_table(batch, how) + mark_table(batch, how) +
@@ -365,22 +372,22 @@ std::string batch_text(const SettledBatch& batch, const Printing& how, const std
     out +=
         overview(batch, how, subject) + notes_text(batch, how) + "\n" + failures_text(batch, how);
     for (const GivenUp& seed : batch.exploration.given_up)
-        out += how.paint(Tone::Warn,
+        out += how.paint(text::Tone::Warn,
                          fmt::format("GAVE UP  {} seed {}: no result within the time limit",
                                      batch.tallies[seed.subject].scenario(), seed.seed)) +
                "\n      reproduce: " + repeat_command(batch.repeats[seed.subject], seed.seed) +
                "\n";
-    const Verdict verdict = verdict_of(batch);
+    const OverallVerdict verdict = verdict_of(batch);
     const std::vector<std::string> doubts = verdict.texts(Status::Inconclusive);
-    if (Verdict open; !batch.shard && !verdict.has_failed()) {
+    if (OverallVerdict open; !batch.shard && !verdict.has_failed()) {
         batch.settled.add_to(open);
         for (const std::string& text : open.texts(Status::Undecided))
-            out += how.paint(Tone::Warn, "UNDECIDED  " + text) + "\n";
+            out += how.paint(text::Tone::Warn, "UNDECIDED  " + text) + "\n";
     }
     const std::size_t shown =
         how.verbose ? doubts.size() : std::min(doubts.size(), scenarios_shown);
     for (std::size_t i = 0; i < shown; ++i)
-        out += how.paint(Tone::Bad, "INCONCLUSIVE  " + doubts[i]) + "\n";
+        out += how.paint(text::Tone::Bad, "INCONCLUSIVE  " + doubts[i]) + "\n";
     if (shown < doubts.size())
         out += fmt::format("              and {} more reasons, which --verbose lists\n",
                            doubts.size() - shown);
@@ -395,10 +402,12 @@ std::string batch_text(const SettledBatch& batch, const Printing& how, const std
     out += end_line(batch, verdict.status(), how);
     for (const Tally& tally : batch.tallies)
         if (const std::string warning = warning_of(tally); !warning.empty())
-            out += how.paint(Tone::Warn, "warning  ") +
-                   wrapped(fmt::format("{}: {}", tally.scenario(), warning), 9, how.width) + "\n";
+            out += how.paint(text::Tone::Warn, "warning  ") +
+                   text::wrapped(fmt::format("{}: {}", tally.scenario(), warning), 9, how.width) +
+                   "\n";
     for (const std::string& warning : batch.warnings)
-        out += how.paint(Tone::Warn, "warning  ") + wrapped(warning, 9, how.width) + "\n";
+        out +=
+            how.paint(text::Tone::Warn, "warning  ") + text::wrapped(warning, 9, how.width) + "\n";
     return out;
 }
 
@@ -463,16 +472,16 @@ Totals totals(const Batch& batch) {
     return sum;
 }
 
-Verdict verdict_of(const Exploration& exploration) {
-    Verdict verdict;
+OverallVerdict verdict_of(const Exploration& exploration) {
+    OverallVerdict verdict;
     if (exploration.interrupted) verdict.add(Status::Undecided, "interrupted");
     for (const GivenUp& one : exploration.given_up)
         verdict.add(Status::Undecided, fmt::format("seed {} had no result", one.seed));
     return verdict;
 }
 
-Verdict verdict_of(const SettledBatch& batch) {
-    Verdict verdict = verdict_of(batch.exploration);
+OverallVerdict verdict_of(const SettledBatch& batch) {
+    OverallVerdict verdict = verdict_of(batch.exploration);
     if (totals(batch).runs == 0) verdict.add(Status::Undecided, "no run has finished");
     for (const Tally& tally : batch.tallies) {
         verdict.merge(failures_of(tally), tally.scenario() + ": ");

@@ -83,14 +83,14 @@ std::vector<std::string> unchecked_demands(const Batch& batch, const Settled& se
 std::string further_runs_text(const Batch& batch);
 
 /// Undecided if a signal or the watchdog has left seeds without a result.
-Verdict verdict_of(const Exploration& exploration);
+OverallVerdict verdict_of(const Exploration& exploration);
 /// The texts begin with their scenario's name.
-Verdict verdict_of(const SettledBatch& batch);
+OverallVerdict verdict_of(const SettledBatch& batch);
 
 /// Describes what the batch covered, then the failures with the commands that reproduce them. If
 /// verbose, adds tables of all scenarios, faults, marks and properties.
 /// `subject` names what was tested; see subject_text().
-std::string batch_text(const SettledBatch& batch, const Printing& how,
+std::string batch_text(const SettledBatch& batch, const text::Printing& how,
                        const std::string& subject = "");
 
 }  // namespace lockstep::harness

@@ -13,7 +13,7 @@
 namespace lockstep::harness {
 
 std::string counts_json(std::span<const Tally> tallies) {
-    using history::JsonObject;
+    using text::JsonObject;
     const auto key_of = [](std::string_view words) {
         std::string key(words);
         std::ranges::replace(key, ' ', '_');

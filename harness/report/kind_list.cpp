@@ -63,22 +63,23 @@ bool are_many(const std::vector<BatchKind>& kinds, const Batch& batch) {
 }
 
 std::string kinds_text(const std::vector<BatchKind>& kinds, const Batch& batch,
-                       const Printing& how) {
-    using Align = Table::Align;
-    Table table({Align::Right, Align::Left, Align::Right, Align::Left});
+                       const text::Printing& how) {
+    using Align = text::Table::Align;
+    text::Table table({Align::Right, Align::Left, Align::Right, Align::Left});
     table.row({{"runs"}, {"scenario"}, {"seed"}, {"failure"}});
     for (const BatchKind& kind : kinds)
-        table.row({{grouped(kind.runs)},
+        table.row({{text::grouped(kind.runs)},
                    {batch.tallies[kind.subject].scenario()},
                    {fmt::format("{}", kind.example->seed)},
                    {kind.name + (kind.comes_first ? "" : " (after another failure)")}});
     const BatchKind& first = kinds.front();
-    return fmt::format("{}\n{}      reproduce the first: {}\n",
-                       how.paint(Tone::Bad, fmt::format("FAIL  {} kinds of failures, each with an "
-                                                        "example (--verbose tells the runs)",
-                                                        kinds.size())),
-                       table.text(how.paint, "  ", 0),
-                       repeat_command(batch.repeats[first.subject], first.example->seed));
+    return fmt::format(
+        "{}\n{}      reproduce the first: {}\n",
+        how.paint(text::Tone::Bad, fmt::format("FAIL  {} kinds of failures, each with an "
+                                               "example (--verbose tells the runs)",
+                                               kinds.size())),
+        table.text(how.paint, "  ", 0),
+        repeat_command(batch.repeats[first.subject], first.example->seed));
 }
 
 }  // namespace lockstep::harness

@@ -30,6 +30,6 @@ bool are_many(const std::vector<BatchKind>& kinds, const Batch& batch);
 
 /// Returns a table with one line for each kind, and the command that reproduces the first.
 std::string kinds_text(const std::vector<BatchKind>& kinds, const Batch& batch,
-                       const Printing& how);
+                       const text::Printing& how);
 
 }  // namespace lockstep::harness

@@ -100,7 +100,7 @@ void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outc
         if (unsorted.erase(role) > 0) side.push_back(role);
     if (const std::size_t all = side.size(); all > scenario::limits::clients) {
         side.resize(3);
-        side.push_back(fmt::format("and {} more", grouped(all - side.size())));
+        side.push_back(fmt::format("and {} more", text::grouped(all - side.size())));
     }
     part.aim = {sim::Aim::By::Process, "{" + joined(side) + "}"};
     // Leave `part.peers` unchanged if the list would be too long, or if it depends on a role. For

@@ -87,9 +87,9 @@ std::string field_text(const Names& names, std::string_view field, const T& valu
     } else if constexpr (std::is_same_v<T, events::ServerSet>) {
         return "[" + names.servers(value) + "]";
     } else if constexpr (std::is_same_v<T, Duration>) {
-        return value == Duration::max() ? "unlimited" : span_text(value);
+        return value == Duration::max() ? "unlimited" : text::span_text(value);
     } else if constexpr (std::is_same_v<T, LocalTime>) {
-        return value == LocalTime::never() ? "never" : seconds_text(value.ns);
+        return value == LocalTime::never() ? "never" : text::seconds_text(value.ns);
     } else if constexpr (std::is_enum_v<T>) {
         return std::string(detail::spelled(value));
     } else if constexpr (requires { value.value; }) {

@@ -20,8 +20,9 @@ bool expects_standstill(const Demands& demands) {
 namespace {
 
 std::string in_runs(std::uint64_t count, const ExerciseTally& tally) {
-    return tally.runs == 1 ? ""
-                           : fmt::format(" in {} of {} runs", grouped(count), grouped(tally.runs));
+    return tally.runs == 1
+               ? ""
+               : fmt::format(" in {} of {} runs", text::grouped(count), text::grouped(tally.runs));
 }
 
 std::string no_grant_text(const ExerciseTally& tally) {
@@ -37,10 +38,10 @@ std::string standstill_text(const ExerciseTally& tally, bool violated) {
     if (tally.idle == 0) return "";
     return fmt::format(
         "no work was done for {}{}{}, although enough servers were up ({}from {} s){}",
-        tally.idle == 1 ? "" : "up to ", long_span_text(tally.extremes.idle),
+        tally.idle == 1 ? "" : "up to ", text::long_span_text(tally.extremes.idle),
         in_runs(tally.idle, tally),
         tally.runs == 1 ? "" : fmt::format("longest: seed {}, ", tally.idle_seed),
-        seconds_text(tally.extremes.idle_from.ns),
+        text::seconds_text(tally.extremes.idle_from.ns),
         violated ? ""
                  : ". An idle holder is a failure with workload.must_survive = true, a long wait "
                    "with workload.served_within, and any such gap with workload.work_within");
@@ -54,9 +55,9 @@ std::string skipped_ticks_text(const ExerciseTally& tally) {
         "lease.ttl is longer than workload.period, so a lock that is not released blocks the next "
         "ticks. To make that a failure, set workload.work_within",
         in_runs(tally.skipped_ticks, tally), tally.skipped_ticks == 1 ? "" : "up to ",
-        long_span_text(tally.longest_skip.length),
+        text::long_span_text(tally.longest_skip.length),
         tally.runs == 1 ? "" : fmt::format("longest: seed {}, ", tally.longest_skip.seed),
-        seconds_text(tally.longest_skip.from.ns));
+        text::seconds_text(tally.longest_skip.from.ns));
 }
 
 std::string too_short_text(Duration longest, const std::string& needed) {
@@ -68,7 +69,7 @@ std::string too_short_text(Duration longest, const std::string& needed) {
     return fmt::format(
         "the longest pause or cut ended after {}, before another client could get the lock. To "
         "test a takeover, let it last at least {}",
-        span_text(longest), needed);
+        text::span_text(longest), needed);
 }
 
 }  // namespace
@@ -113,8 +114,8 @@ std::string progress_doubt(const ExerciseTally& tally, const Demands& demands) {
 
 std::string weakness_text(const ExerciseTally& tally) {
     if (tally.weak < tally.runs) return "";
-    const std::string found = span_text(tally.extremes.found);
-    const std::string needed = span_text(tally.extremes.needed);
+    const std::string found = text::span_text(tally.extremes.found);
+    const std::string needed = text::span_text(tally.extremes.needed);
     switch (tally.extremes.weakness) {
         case Weakness::ShortWork:
             return fmt::format(

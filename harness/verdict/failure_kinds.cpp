@@ -86,14 +86,15 @@ std::string stray_crash_text(const StrayCrash& crash) {
             "{} killed from outside, so no seed is to blame: {}. Memory may have run out; raise "
             "its limit, or use fewer --jobs",
             crash.times == 1 ? "a worker process was"
-                             : grouped(crash.times) + " worker processes were",
-            printable(crash.end_detail));
+                             : text::grouped(crash.times) + " worker processes were",
+            text::printable(crash.end_detail));
     return fmt::format(
         "{} crash{} did not repeat in a fresh process, so no seed is to blame: {}. An earlier run "
         "may have damaged memory or left static state behind; build with -fsanitize=address to "
         "find "
         "that run",
-        grouped(crash.times), crash.times == 1 ? "" : "es", printable(crash.end_detail));
+        text::grouped(crash.times), crash.times == 1 ? "" : "es",
+        text::printable(crash.end_detail));
 }
 
 }  // namespace lockstep::harness

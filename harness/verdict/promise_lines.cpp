@@ -30,13 +30,13 @@ std::string evidence_for(std::span<const Tally> tallies, PromiseId id, bool is_f
     if (id != PromiseId::NoLostUpdate) return risk_text(tallies, id);
     const std::uint64_t late = promise_counts(tallies, id).of_held[Effect::LateWritesRefused];
     const bool accepts = effects_of(tallies)[Effect::RunsWithAcceptedLateWrite] > 0;
-    return late == 0 || is_fenced || accepts ? "" : counted(late, "late write") + " refused";
+    return late == 0 || is_fenced || accepts ? "" : text::counted(late, "late write") + " refused";
 }
 
 PromiseLine line_of(std::span<const Tally> tallies, PromiseId id, bool is_fenced) {
     const PromiseCounts counts = promise_counts(tallies, id);
     const PromiseResult result = counts.result();
-    const std::string runs = "in " + counted(counts[result], "run");
+    const std::string runs = "in " + text::counted(counts[result], "run");
     if (result == PromiseResult::Broken) return {id, result, counts.failures > 0, runs};
     if (result == PromiseResult::Excused) return {id, result, false, "broken " + runs};
     if (result == PromiseResult::NotExercised && lack_counts(tallies))
@@ -66,17 +66,19 @@ std::string risk_text(std::span<const Tally> tallies, PromiseId id) {
     const char* maker = has_leaders(tallies) ? "leader" : "server";
     std::string text;
     if (is_fencing)
-        text = runs == 0U ? "fencing never had to act" : "fencing had to act in " + grouped(*runs);
+        text = runs == 0U ? "fencing never had to act"
+                          : "fencing had to act in " + text::grouped(*runs);
     else if (runs == 0U)
         text = fmt::format("no grant outlived its {}", maker);
     else
-        text = fmt::format("{} had a grant that outlived its {}", grouped(*runs), maker);
+        text = fmt::format("{} had a grant that outlived its {}", text::grouped(*runs), maker);
     const std::uint64_t uncounted =
         counts[PromiseResult::Held] - counts.of_held[Effect::RunsWithRiskCounts];
     if (uncounted == 0) return text;
     return std::ranges::any_of(tallies, &Tally::has_adversary)
-               ? fmt::format("{} (not counted in the adversary's {})", text, grouped(uncounted))
-               : fmt::format("{} (unknown for {})", text, grouped(uncounted));
+               ? fmt::format("{} (not counted in the adversary's {})", text,
+                             text::grouped(uncounted))
+               : fmt::format("{} (unknown for {})", text, text::grouped(uncounted));
 }
 
 std::vector<PromiseLine> promise_lines(std::span<const Tally> tallies, bool of_worker) {
@@ -102,11 +104,11 @@ std::vector<std::string> harm_lines(std::span<const Tally> tallies) {
         if (harms.size() > most_lines && lines.size() == most_lines - 1)
             rest += harm.runs;
         else
-            lines.push_back(fmt::format("{}: {}", counted(harm.runs, "run"), harm.words));
+            lines.push_back(fmt::format("{}: {}", text::counted(harm.runs, "run"), harm.words));
     }
     if (rest > 0)
         lines.push_back(fmt::format("{}: {} other kinds of failure; --json lists them",
-                                    counted(rest, "run"), harms.size() - lines.size()));
+                                    text::counted(rest, "run"), harms.size() - lines.size()));
     return lines;
 }
 

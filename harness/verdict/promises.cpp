@@ -133,7 +133,7 @@ std::string held_text(const Tally& tally) {
     std::vector<std::string> parts;
     for (const auto& [id, words, runs] : held_promises(tally)) {
         std::string note(properties::code_of(id));
-        const std::string count = counted(runs, "run");
+        const std::string count = text::counted(runs, "run");
         // If the table of properties shows a higher count, say which runs are counted here.
         const std::string_view risk = runs < tally.verdicts(id).held ? risk_to(id).words : "";
         if (runs < tally.runs())

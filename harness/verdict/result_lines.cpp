@@ -31,7 +31,7 @@ void add_once(std::vector<std::string>& all, std::string text) {
 }
 
 std::string count_of(std::uint64_t n, std::string_view one, std::string_view many) {
-    return fmt::format("{} {}", grouped(n), n == 1 ? one : many);
+    return fmt::format("{} {}", text::grouped(n), n == 1 ? one : many);
 }
 
 // Faults
@@ -274,9 +274,9 @@ std::string subject_text(std::span<const scenario::Scenario> scenarios) {
         const ServiceEntry* service = find_service(scenario.service);
         const std::string usual = service == nullptr ? "" : service->built_in_as;
         if (!scenario.workload.worker.empty())
-            add_once(parts, "your worker " + printable(scenario.workload.worker));
+            add_once(parts, "your worker " + text::printable(scenario.workload.worker));
         else if (usual.empty())
-            add_once(parts, "the service " + printable(scenario.service));
+            add_once(parts, "the service " + text::printable(scenario.service));
         else if (const std::string_view own = rules_of(scenario.service).traits.subject;
                  !own.empty())
             add_once(parts, std::string(own));
@@ -348,10 +348,10 @@ std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {
     std::vector<ResultLine> lines;
     for (std::string text : {two_promises(tallies), further_promises(tallies)})
         if (!text.empty())
-            lines.push_back({lines.empty() ? "held" : "", std::move(text), Tone::Good});
+            lines.push_back({lines.empty() ? "held" : "", std::move(text), text::Tone::Good});
     if (std::string text = risks_of_two_promises(tallies); !text.empty())
-        lines.push_back({"", std::move(text), Tone::Good});
-    lines.push_back({lines.empty() ? "held" : "", property_counts(tallies), Tone::Good});
+        lines.push_back({"", std::move(text), text::Tone::Good});
+    lines.push_back({lines.empty() ? "held" : "", property_counts(tallies), text::Tone::Good});
     if (std::string text = unproven_text(tallies); !text.empty())
         lines.push_back({"note", std::move(text)});
     if (fencing_never_acted(promise_counts(tallies, PromiseId::ExclusionUnderFencing)))
@@ -415,7 +415,7 @@ ResultLine excused_line(std::span<const Tally> tallies) {
     if (parts.empty()) return {};
     return {"excused",
             fmt::format("{}, but only after {}", joined(parts), in_a_sentence(reasons, "or")),
-            Tone::Warn};
+            text::Tone::Warn};
 }
 
 ResultLine losses_line(std::span<const Tally> tallies) {
@@ -431,8 +431,8 @@ ResultLine losses_line(std::span<const Tally> tallies) {
     return {"cost",
             fmt::format("a healthy holder's lock ended in {} of {}. That is safe, and a failure "
                         "only with workload.must_survive = true",
-                        grouped(with_losses), count_of(runs, "run", "runs")),
-            Tone::Warn};
+                        text::grouped(with_losses), count_of(runs, "run", "runs")),
+            text::Tone::Warn};
 }
 
 ResultLine intended_line(std::span<const Tally> tallies) {
@@ -453,7 +453,7 @@ ResultLine intended_line(std::span<const Tally> tallies) {
                         scenarios.size() > named ? fmt::format("{} scenarios", scenarios.size())
                                                  : in_a_sentence(scenarios),
                         in_a_sentence(harms)),
-            Tone::Warn};
+            text::Tone::Warn};
 }
 
 }  // namespace lockstep::harness

@@ -16,7 +16,7 @@ namespace lockstep::harness {
 struct ResultLine {
     const char* label = "";
     std::string text;
-    Tone tone = Tone::Plain;
+    text::Tone tone = text::Tone::Plain;
 };
 
 /// Names the code that the scenarios test: "Lockstep's own lock service", "your worker payments".

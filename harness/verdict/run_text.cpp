@@ -38,17 +38,17 @@ std::string_view end_word(End end) {
 }
 
 /// One line of the result: its label, then its text.
-std::string labelled(std::string_view label, std::string_view text, const Printing& how,
-                     Tone tone = Tone::Plain) {
+std::string labelled(std::string_view label, std::string_view text, const text::Printing& how,
+                     text::Tone tone = text::Tone::Plain) {
     return fmt::format("  {}  {}\n", how.paint(tone, fmt::format("{:<9}", label)),
-                       wrapped(text, std::max(text_column, label.size() + 4), how.width));
+                       text::wrapped(text, std::max(text_column, label.size() + 4), how.width));
 }
 
 std::string_view label_of(const Report& report) {
     return doubt_about(report) != nullptr ? "inconclusive" : properties::to_string(report.verdict);
 }
 
-std::string violation_text(const Report& report, bool intended, const Printing& how) {
+std::string violation_text(const Report& report, bool intended, const text::Printing& how) {
     const auto& property = properties::describe(report.id);
     const bool excused = report.verdict == properties::Verdict::Excused;
     const bool gives_way = report.first && report.first->gives_way;
@@ -57,11 +57,13 @@ std::string violation_text(const Report& report, bool intended, const Printing& 
                                      : "";
     const std::string head =
         fmt::format("{:<9}  {} {}{}", label_of(report), property.code, property.name, remark);
-    std::string out = "  " + how.paint(excused || intended ? Tone::Warn : Tone::Bad, head) + "\n";
+    std::string out =
+        "  " + how.paint(excused || intended ? text::Tone::Warn : text::Tone::Bad, head) + "\n";
     if (report.first) {
-        const std::string text =
-            fmt::format("at {}: {}", seconds_text(report.first->at.ns), report.first->evidence);
-        out += fmt::format("{:{}}{}\n", "", text_column, wrapped(text, text_column, how.width));
+        const std::string text = fmt::format("at {}: {}", text::seconds_text(report.first->at.ns),
+                                             report.first->evidence);
+        out +=
+            fmt::format("{:{}}{}\n", "", text_column, text::wrapped(text, text_column, how.width));
         if (const auto& need = report.first->excused_by)
             out += fmt::format("{:{}}excused: {}{}\n", "", text_column, broken_text(*need),
                                how.verbose ? "; the property needs " + need_text(*need) : "");
@@ -70,12 +72,13 @@ std::string violation_text(const Report& report, bool intended, const Printing& 
     }
     if (how.verbose && report.violations > 1)
         out += fmt::format("{:{}}further violations of this property: {}\n", "", text_column,
-                           grouped(report.violations - 1));
+                           text::grouped(report.violations - 1));
     return out;
 }
 
 /// Failures come first, then intended violations, then excused ones. Within these, the earliest.
-std::string violations_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
+std::string violations_text(const Outcome& outcome, const Demands& demands,
+                            const text::Printing& how) {
     std::vector<const Report*> all;
     for (const Report& report : outcome.reports)
         if (report.verdict == properties::Verdict::Violated ||
@@ -97,13 +100,13 @@ std::string violations_text(const Outcome& outcome, const Demands& demands, cons
             if (label_of(*report) == label)
                 names.push_back(fmt::format("{} {}", properties::code_of(report->id),
                                             properties::describe(report->id).name));
-        if (!names.empty()) out += labelled(label, joined(names), how, Tone::Warn);
+        if (!names.empty()) out += labelled(label, joined(names), how, text::Tone::Warn);
     }
     return out;
 }
 
 /// Shows the first violation of each kind for the properties that do not apply.
-std::string unjudged_text(const Outcome& outcome, const Printing& how) {
+std::string unjudged_text(const Outcome& outcome, const text::Printing& how) {
     std::string out;
     for (const Report& report : outcome.reports) {
         std::set<std::string_view> shown;
@@ -111,7 +114,7 @@ std::string unjudged_text(const Outcome& outcome, const Printing& how) {
             if (shown.insert(one.kind).second)
                 out += labelled("ignored",
                                 fmt::format("{}/{} at {}: {}", properties::code_of(one.id),
-                                            one.kind, seconds_text(one.at.ns), one.evidence),
+                                            one.kind, text::seconds_text(one.at.ns), one.evidence),
                                 how);
     }
     return out;
@@ -123,7 +126,8 @@ std::string with_code(const std::string& failure, std::string_view code) {
 }
 
 /// Says what held. Lists intended violations that the run did not show.
-std::string checked_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
+std::string checked_text(const Outcome& outcome, const Demands& demands,
+                         const text::Printing& how) {
     std::uint64_t checks = 0;
     std::vector<std::string_view> not_exercised;
     std::vector<std::string> not_shown;
@@ -135,7 +139,7 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
             not_shown.push_back(
                 with_code(failure_name(report.id, outcome), properties::code_of(report.id)));
     }
-    std::string text = grouped(checks);
+    std::string text = text::grouped(checks);
     if (!not_exercised.empty()) text += "; not exercised: " + joined(not_exercised);
     std::string out;
     const Tally tally = tally_of_run(outcome, demands);
@@ -150,7 +154,7 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
     if (!not_shown.empty())
         out += labelled("missing",
                         "not reproduced, although this scenario intends it: " + joined(not_shown),
-                        how, Tone::Warn);
+                        how, text::Tone::Warn);
     return out;
 }
 
@@ -160,7 +164,7 @@ std::string faults_of_run(const Outcome& outcome, const Demands& demands) {
            (outcome.traits.has_operator ? ", besides the operator's actions" : "");
 }
 
-std::string counts_text(const Outcome& outcome, const Printing& how) {
+std::string counts_text(const Outcome& outcome, const text::Printing& how) {
     std::string out;
     std::vector<std::string> faults;
     for (const auto& fault : outcome.faults)
@@ -175,14 +179,16 @@ std::string counts_text(const Outcome& outcome, const Printing& how) {
         out += labelled(
             "triggers",
             fmt::format("{} of {} were met", outcome.triggers.met, outcome.triggers.waited), how);
-    return out + labelled("counts",
-                          fmt::format("{} steps, {} events, {} messages", grouped(outcome.steps),
-                                      grouped(outcome.events), grouped(outcome.messages)),
-                          how);
+    return out +
+           labelled("counts",
+                    fmt::format("{} steps, {} events, {} messages", text::grouped(outcome.steps),
+                                text::grouped(outcome.events), text::grouped(outcome.messages)),
+                    how);
 }
 
 /// Marks that the scenario requires and this run did not reach. One seed need not reach them all.
-std::string not_reached_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
+std::string not_reached_text(const Outcome& outcome, const Demands& demands,
+                             const text::Printing& how) {
     std::vector<std::string> missing;
     for (const std::string& required : demands.required_marks)
         if (std::none_of(outcome.marks.begin(), outcome.marks.end(), [&](const auto& mark) {
@@ -196,7 +202,7 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands, con
             return labelled("missing",
                             fmt::format("{} of {} required marks; other seeds may reach them",
                                         missing.size(), demands.required_marks.size()),
-                            how, Tone::Warn);
+                            how, text::Tone::Warn);
     }
     const bool no_late_write = std::ranges::find(missing, "stale-write-refused") != missing.end();
     return labelled("missing",
@@ -206,16 +212,16 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands, con
                                          "(workload.hold), or write without a check "
                                          "(workload.mistake = \"never-checks\")"
                                        : ""),
-                    how, Tone::Warn);
+                    how, text::Tone::Warn);
 }
 
 }  // namespace
 
 std::string repeat_command(const Repeat& repeat, std::uint64_t seed) {
-    std::string out = fmt::format("{} run {} --seed {}", program_word(program_name()),
-                                  shell_path(repeat.scenario), seed);
+    std::string out = fmt::format("{} run {} --seed {}", text::program_word(program_name()),
+                                  text::shell_path(repeat.scenario), seed);
     out += set_options(repeat.sets);
-    if (!repeat.until.empty()) out += " --until " + shell_word(repeat.until);
+    if (!repeat.until.empty()) out += " --until " + text::shell_word(repeat.until);
     if (repeat.without_config) out += " --no-config";
     return out;
 }
@@ -224,12 +230,12 @@ std::string warning_of(const Outcome& outcome, const Demands& demands) {
     return warning_of(tally_of_run(outcome, demands));
 }
 
-std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
+std::string verdict_text(const Outcome& outcome, const Demands& demands, const text::Printing& how,
                          const std::string& subject, bool with_figures) {
     std::string out;
     if (outcome.end != End::Finished)
         out += "  " +
-               how.paint(Tone::Bad,
+               how.paint(text::Tone::Bad,
                          fmt::format("{:<9}  {}", end_word(outcome.end), outcome.end_detail)) +
                "\n";
     if (outcome.end == End::Crashed)
@@ -239,7 +245,7 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
     out += labelled(
         "tested",
         fmt::format("{}{} simulated, digest {:016x}", subject.empty() ? "" : subject + "; ",
-                    span_text(outcome.simulated), outcome.digest),
+                    text::span_text(outcome.simulated), outcome.digest),
         how);
     if (!how.verbose && !outcome.reports.empty())
         out += labelled("faults", faults_of_run(outcome, demands), how);
@@ -257,7 +263,7 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
             out += labelled(label, text, how);
     if (how.verbose) out += counts_text(outcome, how);
     const std::string warning = warning_of(outcome, demands);
-    if (!warning.empty()) out += labelled("warning", warning, how, Tone::Warn);
+    if (!warning.empty()) out += labelled("warning", warning, how, text::Tone::Warn);
     return out;
 }
 

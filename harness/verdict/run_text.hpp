@@ -30,7 +30,7 @@ std::string warning_of(const Outcome& outcome, const Demands& demands);
 /// verbose, adds marks, faults, roles, counts, and the properties that were not exercised.
 /// `subject` names what was tested; see subject_text(). Without figures, leaves out the counts of
 /// grants and the waits, unless it is verbose.
-std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
+std::string verdict_text(const Outcome& outcome, const Demands& demands, const text::Printing& how,
                          const std::string& subject = "", bool with_figures = true);
 
 }  // namespace lockstep::harness

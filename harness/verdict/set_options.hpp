@@ -16,7 +16,7 @@ inline std::string set_options(const std::vector<std::string>& sets) {
         const std::string key = set->substr(0, set->find('=')) + '=';
         const auto replaces = [&](const std::string& later) { return later.starts_with(key); };
         if (key.ends_with("].kind=") || std::none_of(set + 1, sets.end(), replaces))
-            options += " --set " + shell_word(*set);
+            options += " --set " + text::shell_word(*set);
     }
     return options;
 }

@@ -288,9 +288,10 @@ std::string excuse_text(const properties::Violation& violation) {
 
 std::string doubt_text(const DoubtfulKind& kind, const Tally& tally) {
     const std::string runs =
-        tally.runs() == 1 ? ""
-                          : fmt::format(" in {} of {} runs (first: seed {})", grouped(kind.runs),
-                                        grouped(tally.runs()), kind.first_seed);
+        tally.runs() == 1
+            ? ""
+            : fmt::format(" in {} of {} runs (first: seed {})", text::grouped(kind.runs),
+                          text::grouped(tally.runs()), kind.first_seed);
     return fmt::format(
         "{} was violated{}. That may be a bug, or the settings may be too tight: {}. {}",
         kind.fingerprint, runs, row_of(kind.excuse).reason, row_of(kind.excuse).advice);

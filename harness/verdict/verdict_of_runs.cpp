@@ -12,10 +12,10 @@
 
 namespace lockstep::harness {
 
-Verdict verdict_of(const Outcome& outcome, const Demands& demands) {
+OverallVerdict verdict_of(const Outcome& outcome, const Demands& demands) {
     const Judgement judgement = judge(demands, outcome);
     const Tally tally = tally_of_run(outcome, demands);
-    Verdict verdict;
+    OverallVerdict verdict;
     // A violation counts even if the run was stopped early.
     for (const properties::PropertyId id : judgement.unexpected)
         verdict.add(Status::Failed, failure_name(id, outcome));
@@ -43,14 +43,14 @@ Verdict verdict_of(const Outcome& outcome, const Demands& demands) {
     return verdict;
 }
 
-Verdict failures_of(const Tally& tally) {
-    Verdict verdict;
+OverallVerdict failures_of(const Tally& tally) {
+    OverallVerdict verdict;
     for (const FailureKind& kind : tally.kinds()) verdict.add(Status::Failed, joined(kind.names));
     return verdict;
 }
 
-Verdict doubts_of_runs(const Tally& tally, std::string_view remedy) {
-    Verdict verdict;
+OverallVerdict doubts_of_runs(const Tally& tally, std::string_view remedy) {
+    OverallVerdict verdict;
     for (const StrayCrash& crash : tally.stray_crashes())
         verdict.add(Status::Inconclusive, stray_crash_text(crash));
     for (const DoubtfulKind& kind : tally.doubtful())

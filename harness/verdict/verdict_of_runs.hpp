@@ -9,14 +9,14 @@
 namespace lockstep::harness {
 
 /// Judges a run that stands alone. It must show each failure that its scenario intends.
-Verdict verdict_of(const Outcome& outcome, const Demands& demands);
+OverallVerdict verdict_of(const Outcome& outcome, const Demands& demands);
 
 /// The runs that were not as expected.
-Verdict failures_of(const Tally& tally);
+OverallVerdict failures_of(const Tally& tally);
 /// What single runs leave in doubt, so that further runs cannot clear it: a crash that did not
 /// repeat, or a time limit that was missed under tight settings. `remedy` ends the texts of the
 /// latter, which have fingerprints.
-Verdict doubts_of_runs(const Tally& tally, std::string_view remedy = "");
+OverallVerdict doubts_of_runs(const Tally& tally, std::string_view remedy = "");
 /// Returns the few demands that even a single run must meet, if it does not.
 std::vector<std::string> doubts_of_one_run(const Tally& tally);
 

@@ -27,7 +27,7 @@ std::optional<Error> refuse_bytes(std::string_view text) {
             return Error{fmt::format("found control character 0x{:02x}; expected plain text", byte),
                          {},
                          line_of(text, i)};
-        const std::size_t length = utf8_length(text.substr(i));
+        const std::size_t length = text::utf8_length(text.substr(i));
         if (length == 0)
             return Error{fmt::format("byte 0x{:02x} is not valid UTF-8; expected UTF-8 text", byte),
                          {},

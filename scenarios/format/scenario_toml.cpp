@@ -399,7 +399,7 @@ Result<std::string> read_text(const std::string& path, std::string_view what) {
         return Error{fmt::format("found a directory; expected {} in TOML", what), path};
     if (std::filesystem::exists(status) && !std::filesystem::is_regular_file(status))
         return Error{fmt::format("not a regular file; expected {} in TOML", what), path};
-    return data::read_document(path, largest_file);
+    return input::read_document(path, largest_file);
 }
 
 Result<Flattener> flattened(std::string_view text, const std::string& file) {

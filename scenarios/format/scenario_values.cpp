@@ -92,7 +92,7 @@ std::string name_in(const std::array<std::string_view, n>& names, E v) {
 }  // namespace
 
 Wrong parse(std::string_view text, Duration& to) {
-    const std::optional<Duration> length = harness::read_length(text);
+    const std::optional<Duration> length = text::read_length(text);
     if (!length) return "a duration such as \"10s\", \"250ms\", \"1.5s\" (ns, us, ms, s, m, h)";
     to = *length;
     return std::nullopt;

@@ -35,7 +35,7 @@ TypedLine typed_line(std::string_view text) {
         line.code.replace(at, end + 1 - at, end + 1 - at, '"');
         at = end;
     }
-    line.text = data::trimmed(text.substr(0, at));
+    line.text = input::trimmed(text.substr(0, at));
     line.code.resize(line.text.size());
     return line;
 }
@@ -54,9 +54,10 @@ Hint pasted_character(std::string_view code) {
         {"‐‑–—−", "a typographic dash", "write a hyphen (-)"},
     }};
     while (!code.empty()) {
-        const std::string_view one = code.substr(0, std::max<std::size_t>(utf8_length(code), 1));
+        const std::string_view one =
+            code.substr(0, std::max<std::size_t>(text::utf8_length(code), 1));
         for (const Group& group : groups)
-            if (data::after(group.characters, one))
+            if (input::after(group.characters, one))
                 return fmt::format("found {} ({}); {}", group.name, one, group.instead);
         code.remove_prefix(one.size());
     }
@@ -97,9 +98,9 @@ Hint bare_value(std::string_view key, std::string_view value) {
 Hint bare_item(std::string_view code) {
     while (!code.empty()) {
         const std::size_t end = std::min(code.find_first_of("[]{},="), code.size());
-        const std::string_view item = data::trimmed(code.substr(0, end));
-        if (data::after(item, "\" \"")) return "a comma is missing between two texts";
-        if (!item.empty() && !data::after(item, "\"") && code.substr(end, 1) != "=")
+        const std::string_view item = input::trimmed(code.substr(0, end));
+        if (input::after(item, "\" \"")) return "a comma is missing between two texts";
+        if (!item.empty() && !input::after(item, "\"") && code.substr(end, 1) != "=")
             if (Hint hint = bare_value("", item)) return hint;
         code.remove_prefix(std::min(end + 1, code.size()));
     }
@@ -107,24 +108,24 @@ Hint bare_item(std::string_view code) {
 }
 
 Hint mistake_in_pair(const TypedLine& line, std::size_t equals) {
-    const std::string_view key = data::trimmed(line.text.substr(0, equals));
-    const std::string_view value = data::trimmed(line.text.substr(equals + 1));
-    const std::string_view code = data::trimmed(std::string_view(line.code).substr(equals + 1));
+    const std::string_view key = input::trimmed(line.text.substr(0, equals));
+    const std::string_view value = input::trimmed(line.text.substr(equals + 1));
+    const std::string_view code = input::trimmed(std::string_view(line.code).substr(equals + 1));
     if (value.empty()) return fmt::format("{} has no value; write one, or remove the line", key);
     if (code.starts_with('=') || key.ends_with(':')) return "expected a single = after the key";
     if (code.starts_with('[') || code.starts_with('{')) return bare_item(code);
     if (key.starts_with('{')) return bare_item(line.code);
     if (code.ends_with(',') || code.ends_with(';'))
         return fmt::format("found '{}' after the value; remove it", code.back());
-    if (data::after(code, "=")) return "found a second =; write each key on its own line";
-    if (data::after(code, "\","))
+    if (input::after(code, "=")) return "found a second =; write each key on its own line";
+    if (input::after(code, "\","))
         return fmt::format("put a list in brackets: {} = [{}]", key, value);
-    if (data::after(key, " ") && line.code.find('"') > equals)
+    if (input::after(key, " ") && line.code.find('"') > equals)
         return fmt::format("found a space in the key '{}'; join its words with _", key);
-    if (!data::after(code, "\"")) return bare_value(key, value);
+    if (!input::after(code, "\"")) return bare_value(key, value);
     if (!consists_of(code, "\""))
         return "found text outside the quotes; put the whole value in them";
-    if (value.starts_with('"') && data::after(value, "\\"))
+    if (value.starts_with('"') && input::after(value, "\\"))
         return "a backslash begins an escape; write \\\\, or use single quotes";
     return std::nullopt;
 }
@@ -138,8 +139,8 @@ Hint mistake_without_equals(const TypedLine& line) {
     const std::size_t colon = code.find(':');
     if (colon == std::string_view::npos)
         return code.ends_with(',') ? bare_item(code) : std::nullopt;
-    const std::string_view key = data::trimmed(line.text.substr(0, colon));
-    const std::string_view value = data::trimmed(line.text.substr(colon + 1));
+    const std::string_view key = input::trimmed(line.text.substr(0, colon));
+    const std::string_view value = input::trimmed(line.text.substr(colon + 1));
     if (value.empty()) return fmt::format("found ':' as in YAML; write [{}]", key);
     return fmt::format("found ':' as in YAML; write {} = {}", key, as_toml_value(value));
 }
@@ -149,14 +150,14 @@ Hint mistake_without_equals(const TypedLine& line) {
 std::optional<std::string> typing_mistake(std::string_view line) {
     constexpr std::size_t longest_typed = 300;
     if (line.ends_with('\r')) line.remove_suffix(1);
-    if (line.size() > longest_typed || data::after(line, R"(""")")) return std::nullopt;
-    const TypedLine typed = typed_line(data::trimmed(line));
+    if (line.size() > longest_typed || input::after(line, R"(""")")) return std::nullopt;
+    const TypedLine typed = typed_line(input::trimmed(line));
     const std::string_view code = typed.code;
     if (code.starts_with("```")) return "found the fence of a Markdown code block; remove the line";
     if (code.starts_with("<<<<<<<")) return "found the mark of a merge conflict; resolve it first";
     if (code == "---") return "found '---' as in YAML; expected lines such as ttl = \"10s\"";
     if (code.starts_with(';') || code.starts_with("//") || code.starts_with("/*") ||
-        data::after(code, " //") || data::after(code, " ; "))
+        input::after(code, " //") || input::after(code, " ; "))
         return "a comment begins with #";
     if (Hint hint = pasted_character(code)) return hint;
     if (typed.open_quote != std::string_view::npos)

@@ -37,8 +37,8 @@ ClientOptions completed(ClientOptions options) {
     if (options.name.empty()) options.name = serve::default_client_id();
     if (!options.warn)
         options.warn = [](const std::string& text) {
-            static_cast<void>(std::fputs(
-                ("lockstep client: " + harness::printable(text) + "\n").c_str(), stderr));
+            static_cast<void>(
+                std::fputs(("lockstep client: " + text::printable(text) + "\n").c_str(), stderr));
         };
     if (options.lease < std::chrono::milliseconds(100) || options.lease > a_year)
         throw ClientError(

@@ -345,8 +345,8 @@ constexpr std::string_view secret_marks = "?#=";
 
 std::string without_secret(std::string_view text) {
     const std::size_t mark = text.find_first_of(secret_marks);
-    if (mark == std::string_view::npos) return harness::printable(text);
-    return harness::printable(text.substr(0, mark + 1)) + "...";
+    if (mark == std::string_view::npos) return text::printable(text);
+    return text::printable(text.substr(0, mark + 1)) + "...";
 }
 
 Result<std::string> parse_server(std::string_view text, const TlsFiles& tls) {

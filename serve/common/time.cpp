@@ -21,13 +21,12 @@ LocalTime boot_time() {
 
 Result<Duration> parse_duration(std::string_view option, std::string_view text) {
     constexpr Duration year = seconds(std::int64_t{366} * 86'400);
-    if (const auto length = harness::read_length(text);
-        length && length->ns >= 0 && *length <= year)
+    if (const auto length = text::read_length(text); length && length->ns >= 0 && *length <= year)
         return *length;
     return failure(fmt::format(
         "{} is \"{}\"; expected a duration with a unit and of at most a year, such as 500ms, 30s, "
         "5m or 1h",
-        option, harness::printable(text)));
+        option, text::printable(text)));
 }
 
 std::string option_text(Duration duration) {

@@ -26,23 +26,21 @@ Json all_locks(Service& service, const std::string& prefix) {
 
 /// In whole tenths of a second.
 std::string time_left(const Json& body, const char* name = "remainingMs") {
-    return harness::span_text(milliseconds(body.at(name).get<std::int64_t>() / 100 * 100));
+    return text::span_text(milliseconds(body.at(name).get<std::int64_t>() / 100 * 100));
 }
 
 std::string since_text(const Json& holder) {
     const auto since = holder.at("heldSince").get<std::string>();
     return fmt::format("{}since {}Z", holder.at("heldForIsExact") == true ? "" : "at least ",
-                       harness::printable(since.substr(0, since.find('.'))));
+                       text::printable(since.substr(0, since.find('.'))));
 }
 
 std::string locks_text(const Json& locks) {
     if (locks.empty()) return "no lock is held\n";
-    using Align = harness::Table::Align;
-    const auto text = [](const Json& value) {
-        return harness::printable(value.get<std::string>());
-    };
-    harness::Table table({Align::Left, Align::Left, Align::Right, Align::Right, Align::Right,
-                          Align::Right, Align::Left});
+    using Align = text::Table::Align;
+    const auto text = [](const Json& value) { return text::printable(value.get<std::string>()); };
+    text::Table table({Align::Left, Align::Left, Align::Right, Align::Right, Align::Right,
+                       Align::Right, Align::Left});
     table.row({{"lock"}, {"holder"}, {"token"}, {"lease"}, {"waiters"}, {"left"}, {"held"}});
     for (const Json& lock : locks) {
         const std::string name = text(lock.at("resourceKey"));
@@ -52,7 +50,7 @@ std::string locks_text(const Json& locks) {
             table.row({{name},
                        {text(holder->at("clientId"))},
                        {holder->at("fencingToken").dump()},
-                       {harness::span_text(lease)},
+                       {text::span_text(lease)},
                        {waiters},
                        {holder->contains("remainingMs") ? time_left(*holder) : "-"},
                        {since_text(*holder)}});
@@ -82,7 +80,7 @@ void show_locks(const Options& options) {
 
 void release_lock(const Options& options) {
     if (options.name.empty()) throw Failure(Exit::Usage, "NAME is empty; expected a lock's name");
-    const std::string name = harness::shell_word(options.name);
+    const std::string name = text::shell_word(options.name);
     if (!options.force)
         throw Failure(Exit::Usage,
                       "release takes a lock from its holder, so it needs --force; to see the "
@@ -105,9 +103,9 @@ void release_lock(const Options& options) {
                                   reply.server, name));
     if (reply.status != 200) throw reply.failure();
 
-    const std::string holder = fmt::format(
-        "{} (token {})", harness::printable(reply.body.at("clientId").get<std::string>()),
-        reply.body.at("fencingToken").dump());
+    const std::string holder =
+        fmt::format("{} (token {})", text::printable(reply.body.at("clientId").get<std::string>()),
+                    reply.body.at("fencingToken").dump());
     if (!options.immediately)
         return print(
             fmt::format("{} is taken from {}; the next holder waits for the {} that are "

@@ -150,7 +150,7 @@ void refuse_for_etcd(const std::string& command, const serve::EtcdOptions& optio
     const std::string prefix = valid(serve::prefix_in(options));
     const std::array<std::pair<std::string_view, std::string>, 6> instead = {{
         {"status", "etcdctl endpoint status --cluster"},
-        {"locks", "etcdctl get --prefix " + harness::shell_word(prefix)},
+        {"locks", "etcdctl get --prefix " + text::shell_word(prefix)},
         {"release", "etcdctl del KEY, which lets the next holder start at most a lease later"},
         {"member", "etcdctl member --help"},
         {"leader", "etcdctl move-leader ID"},

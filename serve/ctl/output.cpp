@@ -14,7 +14,7 @@ void print(std::string_view text) {
 }
 
 void note(std::string_view message) {
-    std::fputs(("lockstepctl: " + harness::printable(message) + "\n").c_str(), stderr);
+    std::fputs(("lockstepctl: " + text::printable(message) + "\n").c_str(), stderr);
 }
 
 }  // namespace lockstep::ctl

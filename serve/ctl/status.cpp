@@ -179,7 +179,7 @@ std::string outage_of(const Json& member) {
         if (group.at("leader") == 0) return "knows no leader";
     if (member.contains("behind"))
         return "catching up; entries behind: " +
-               harness::grouped(member.at("behind").get<std::uint64_t>());
+               text::grouped(member.at("behind").get<std::uint64_t>());
     return "";
 }
 
@@ -254,33 +254,32 @@ std::string role_of(const Json& member, std::uint64_t shards) {
 }
 
 std::string status_text(const Json& status) {
-    using Align = harness::Table::Align;
+    using Align = text::Table::Align;
     const auto shards = status.at("shards").get<std::uint64_t>();
-    harness::Table table(
+    text::Table table(
         {Align::Left, Align::Left, Align::Left, Align::Right, Align::Right, Align::Left});
     table.row({{"member"}, {"address"}, {"role"}, {"applied"}, {"locks"}, {"state"}});
     for (const Json& member : status.at("members")) {
         const auto count = [&](const char* name) {
-            return member.contains("view")
-                       ? harness::grouped(sum_over_groups(member.at("view"), name))
-                       : "-";
+            return member.contains("view") ? text::grouped(sum_over_groups(member.at("view"), name))
+                                           : "-";
         };
-        const std::string trouble = harness::printable(trouble_of(member, shards));
+        const std::string trouble = text::printable(trouble_of(member, shards));
         table.row({{member.at("id").dump()},
-                   {harness::printable(member.at("address").get<std::string>())},
+                   {text::printable(member.at("address").get<std::string>())},
                    {role_of(member, shards)},
                    {count("appliedIndex")},
                    {count("locks")},
                    {trouble.empty() ? "ok" : trouble,
-                    trouble.empty() ? harness::Tone::Good : harness::Tone::Bad}});
+                    trouble.empty() ? text::Tone::Good : text::Tone::Bad}});
     }
     std::string warnings;
     for (const Json& warning : status.at("warnings"))
-        warnings += "warning: " + harness::printable(warning.get<std::string>()) + "\n";
+        warnings += "warning: " + text::printable(warning.get<std::string>()) + "\n";
     return fmt::format("cluster {}, {} shard{}\n",
-                       harness::printable(status.at("cluster").get<std::string>()), shards,
+                       text::printable(status.at("cluster").get<std::string>()), shards,
                        shards == 1 ? "" : "s") +
-           table.text(harness::paint_for(STDOUT_FILENO)) + warnings;
+           table.text(text::paint_for(STDOUT_FILENO)) + warnings;
 }
 
 }  // namespace

@@ -23,9 +23,9 @@ std::string holder_line(const Options& options, const holder::Answer& seen) {
         return json_text(line);
     }
     if (!seen.token) return "free";
-    return harness::printable(fmt::format("held by {} with token {}{}{}", seen.holder,
-                                          seen.token.value, seen.value.empty() ? "" : ": ",
-                                          seen.value));
+    return text::printable(fmt::format("held by {} with token {}{}{}", seen.holder,
+                                       seen.token.value, seen.value.empty() ? "" : ": ",
+                                       seen.value));
 }
 
 }  // namespace

@@ -229,7 +229,7 @@ private:
         if (!outcome || outcome->ran_out || holder_.setback() == Setback::RenewalRefused)
             throw Failure(
                 Exit::Lost,
-                fmt::format("lost the lock {}, and {}: {}", harness::shell_word(options_.name),
+                fmt::format("lost the lock {}, and {}: {}", text::shell_word(options_.name),
                             stopped ? "stopped the job" : unstopped, told(cause)));
         if (const std::string daemons = outcome->daemons.data(); !daemons.empty())
             note((stopped ? "stopped the processes that the job had left running as daemons: "
@@ -266,7 +266,7 @@ private:
                 throw Failure(
                     Exit::Unavailable,
                     fmt::format("the servers answer too slowly for a lease of {}; raise --lease",
-                                harness::span_text(holder_.terms().lease)));
+                                text::span_text(holder_.terms().lease)));
             default:
                 if (fatal_signal_ != 0) return 128 + fatal_signal_;
                 throw Failure(Exit::System,
@@ -300,7 +300,7 @@ private:
     std::string how_to_see_holder() const {
         return fmt::format("to see its holder, type: lockstepctl {} {}",
                            access_.etcd ? "watch --once" : "locks",
-                           harness::shell_word(options_.name));
+                           text::shell_word(options_.name));
     }
 
     const Options& options_;

@@ -29,8 +29,8 @@ raft::Membership founder_alone() {
 
 std::string tls_words(const TlsFiles& tls) {
     if (!tls.any()) return {};
-    return fmt::format(" --tls-cert {} --tls-key {} --tls-ca {}", harness::shell_word(tls.cert),
-                       harness::shell_word(tls.key), harness::shell_word(tls.ca));
+    return fmt::format(" --tls-cert {} --tls-key {} --tls-ca {}", text::shell_word(tls.cert),
+                       text::shell_word(tls.key), text::shell_word(tls.ca));
 }
 
 /// Without a backup, only the clock keeps the tokens growing.
@@ -42,7 +42,7 @@ node::Backup read_backup(const RestoreOptions& options) {
             "lease that the old cluster has granted");
     }
     const std::string text = File(options.backup, O_RDONLY).read_text(65'536);
-    if (const auto refusal = refuse_wide_file(text, {options.backup}))
+    if (const auto refusal = text::refuse_wide_file(text, {options.backup}))
         throw Fatal(options.backup + ": " + *refusal);
     const auto read = node::parse_backup(text);
     if (!read) throw Fatal(options.backup + " " + read.error().message);
@@ -53,7 +53,7 @@ node::Backup read_backup(const RestoreOptions& options) {
 void print_assumption(const RestoreOptions& options, const node::Backup& backup, Duration quiet) {
     if (quiet < backup.lease_max)
         fmt::print("Warning: the backup allows leases of {}, which is longer than --quiet.\n",
-                   harness::span_text(backup.lease_max));
+                   text::span_text(backup.lease_max));
     if (options.quiet) return;
     fmt::print(
         "{} If the old cluster may have granted a lease of more than {}, restore into a new "
@@ -62,7 +62,7 @@ void print_assumption(const RestoreOptions& options, const node::Backup& backup,
             ? "The backup cannot know whether --lease-max was raised after it."
             : "Warning: this backup may not name the longest lease, because version 0.2.0 "
               "took part in it, or a member did not answer.",
-        harness::span_text(quiet));
+        text::span_text(quiet));
 }
 
 /// Repeats the call only while it is certain that nothing was done.
@@ -113,7 +113,7 @@ void init_cluster(const InitOptions& options) {
     DataFolder::open_empty(options.data).fill(identity, server::first_state(founder_alone()));
     fmt::print("Created cluster {:016x}, with this server as member 1. To start it, type:\n",
                identity.cluster);
-    fmt::print("  lockstepd run --data {}\n", harness::shell_word(options.data));
+    fmt::print("  lockstepd run --data {}\n", text::shell_word(options.data));
 }
 
 void join_cluster(const JoinOptions& options) {
@@ -126,8 +126,8 @@ void join_cluster(const JoinOptions& options) {
     fmt::print(
         "Joined cluster {:016x} as member {}, without a vote. To start it, and give it one:\n",
         identity.cluster, identity.member.value);
-    fmt::print("  lockstepd run --data {} --listen {}{}\n", harness::shell_word(options.data),
-               harness::shell_word(address), tls_words(options.tls));
+    fmt::print("  lockstepd run --data {} --listen {}{}\n", text::shell_word(options.data),
+               text::shell_word(address), tls_words(options.tls));
     fmt::print("  lockstepctl member add {}\n", identity.member.value);
 }
 
@@ -142,8 +142,8 @@ void restore_cluster(const RestoreOptions& options) {
                identity.cluster, first.value);
     print_assumption(options, backup, quiet);
     fmt::print("It grants nothing in its first {}. Stop all old servers, and then type:\n",
-               harness::span_text(quiet));
-    fmt::print("  lockstepd run --data {}\n", harness::shell_word(options.data));
+               text::span_text(quiet));
+    fmt::print("  lockstepd run --data {}\n", text::shell_word(options.data));
 }
 
 }  // namespace lockstep::serve

@@ -32,7 +32,7 @@ std::string leader_text(const raft::Replica& replica) {
 
 /// The old servers may have had this server's options, and raised the limit after their backup.
 void tell_quiet_time(const node::Node& node, Duration left) {
-    log_info("the cluster was restored, and grants nothing for " + harness::span_text(left));
+    log_info("the cluster was restored, and grants nothing for " + text::span_text(left));
     Duration whole;
     for (std::uint32_t group = 0; group < node.config().groups; ++group)
         node.server(group).table().for_each_lock(
@@ -42,7 +42,7 @@ void tell_quiet_time(const node::Node& node, Duration left) {
         log_warning(fmt::format(
             "--lease-max is {}, but the whole quiet time is only {}. If the old cluster has "
             "granted longer leases, stop this one, and restore again with a longer --quiet",
-            harness::span_text(limit), harness::span_text(whole)));
+            text::span_text(limit), text::span_text(whole)));
 }
 
 }  // namespace

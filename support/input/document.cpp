@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 Result<std::string> read_document(const std::string& path, std::size_t most) {
     const auto file = InputFile::open(path);
@@ -28,7 +28,7 @@ Result<std::string> read_document(const std::string& path, std::size_t most) {
     // Some failures concern the whole file, and then no line has been read.
     if (const auto& failure = source.failure())
         return Error{*failure, name, text.empty() ? 0 : static_cast<int>(source.number() + 1)};
-    if (const std::size_t stray = first_stray_byte(text); stray != std::string::npos)
+    if (const std::size_t stray = text::first_stray_byte(text); stray != std::string::npos)
         return Error{source.not_utf8(), name,
                      1 + static_cast<int>(std::ranges::count(text.substr(0, stray), '\n'))};
     return text;
@@ -53,4 +53,4 @@ std::optional<Error> check_json_nesting(std::string_view json) {
     return std::nullopt;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 /// Reads a whole file as LineSource does, so that every line end becomes "\n". Refuses a text that
 /// is not UTF-8. Refuses one of more than `most` bytes, without reading the rest.
@@ -18,4 +18,4 @@ Result<std::string> read_document(const std::string& path, std::size_t most = li
 /// before building a tree: copying, comparing and printing a tree are recursive.
 std::optional<Error> check_json_nesting(std::string_view json);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::input {
 namespace {
 
 bool path_exists(const std::string& path) {
@@ -121,4 +121,4 @@ Result<std::vector<std::string>> files_below(const std::string& folder, const st
     return files;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 /// A file that is open for reading. The destructor closes it.
 class InputFile {
@@ -44,4 +44,4 @@ std::vector<std::string> expand_paths(const std::vector<std::string>& arguments)
 /// ending, in any case. Leaves out hidden subfolders. Follows links, but reads each folder once.
 Result<std::vector<std::string>> files_below(const std::string& folder, const std::string& ending);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace lockstep::data {
+namespace lockstep::input {
 namespace {
 
 /// Returns "" if the member is missing or is not a text.
@@ -78,12 +78,12 @@ std::optional<Wrapper> json_wrapper(std::string_view line) {
     if (!line.starts_with('{') || line.size() > limits::record) return std::nullopt;
     if (!after(line, "\"log\"") && !after(line, "\"MESSAGE\"")) return std::nullopt;
     if (check_json_nesting(line)) return std::nullopt;
-    if (is_utf8(line)) return wrapper_in_json(line);
+    if (text::is_utf8(line)) return wrapper_in_json(line);
     // The parser refuses a stray byte, which would hide the whole message.
-    auto wrapper = wrapper_in_json(escape_stray_bytes(line));
+    auto wrapper = wrapper_in_json(text::escape_stray_bytes(line));
     if (wrapper) {
-        wrapper->message = restore_stray_bytes(wrapper->message);
-        wrapper->source = restore_stray_bytes(wrapper->source);
+        wrapper->message = text::restore_stray_bytes(wrapper->message);
+        wrapper->source = text::restore_stray_bytes(wrapper->source);
     }
     return wrapper;
 }
@@ -94,4 +94,4 @@ bool lacks_journal_message(std::string_view line) {
     return take(value, ":") && trimmed(value).starts_with("null");
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 /// The limits on users' files. docs/data-formats.md states the main ones.
-namespace lockstep::data::limits {
+namespace lockstep::input::limits {
 
 inline constexpr std::size_t mebibyte = std::size_t{1} << 20;
 
@@ -27,4 +27,4 @@ inline constexpr std::uint64_t free_expansion = mebibyte / 2;
 /// Zero bytes in a pipe or in a compressed file.
 inline constexpr std::uint64_t zeros = 128 * mebibyte;
 
-}  // namespace lockstep::data::limits
+}  // namespace lockstep::input::limits

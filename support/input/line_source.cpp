@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-namespace lockstep::data {
+namespace lockstep::input {
 namespace {
 
 bool mostly_lone_returns(std::string_view text) {
@@ -61,7 +61,7 @@ bool LineSource::next_within(std::string_view& line, bool in_parts) {
     line = unread().substr(0, end);
     const bool is_long = line.size() > most;
     if (is_long && !in_parts) failure_ = line_too_long();
-    if (!failure_ && !continues_) failure_ = refuse_wide_line(line, text_.origin());
+    if (!failure_ && !continues_) failure_ = text::refuse_wide_line(line, text_.origin());
     if (failure_) return false;
     const bool last = end == std::string_view::npos && !is_long;
     if (last && (failure() || (line.empty() && zeros_before_ <= number_))) return false;
@@ -109,4 +109,4 @@ void LineSource::skip_padding() {
     }
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 /// Splits the text of a TextSource into lines. Memory depends only on the longest line.
 ///
@@ -51,7 +51,7 @@ public:
     }
     /// The message for a line that is not UTF-8. Such lines are returned like all others, because a
     /// reader may not need them.
-    std::string not_utf8() const { return line_is_not_utf8(text_.origin()); }
+    std::string not_utf8() const { return text::line_is_not_utf8(text_.origin()); }
 
     static constexpr std::size_t longest_line = limits::line;
 
@@ -79,4 +79,4 @@ private:
 /// The message for a line that is longer than limits::line.
 std::string line_too_long();
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

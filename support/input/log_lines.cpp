@@ -7,7 +7,7 @@
 #include <cstring>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::input {
 namespace {
 
 /// Docker splits a line into messages of this size.
@@ -199,4 +199,4 @@ std::string unwrapped(std::string_view beginning) {
     return text;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

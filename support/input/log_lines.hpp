@@ -12,7 +12,7 @@
 #include <string_view>
 #include <tuple>
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 /// A line as the program wrote it, and what its wrappers said about it.
 struct LogLine {
@@ -81,4 +81,4 @@ private:
 /// Returns LineSource::beginning() without wrappers, to recognise the format by.
 std::string unwrapped(std::string_view beginning);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::input {
 namespace {
 
 bool is_small_letter(char c) {
@@ -209,4 +209,4 @@ std::optional<Wrapper> prefix_wrapper(std::string_view line, bool expect_timesta
     return compose_prefix(line);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::input {
 namespace {
 
 constexpr std::size_t block_size = std::size_t{1} << 15;
@@ -70,7 +70,8 @@ void TextSource::begin() {
         append_plain(plain_);
     }
     auto advice = advice_for_binary(plain_);
-    if (!advice) advice = refuse_wide_file(std::string_view(plain_).substr(0, head_size), origin_);
+    if (!advice)
+        advice = text::refuse_wide_file(std::string_view(plain_).substr(0, head_size), origin_);
     if (advice) {
         failure_ = std::move(advice);
         plain_.clear();
@@ -145,4 +146,4 @@ bool TextSource::append_unzipped(std::string& out) {
     return left < block_size;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

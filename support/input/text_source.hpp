@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 /// Reads a file in blocks. Decompresses gzip, and refuses UTF-16 and UTF-32.
 class TextSource {
@@ -25,7 +25,7 @@ public:
     /// Bytes read so far, as stored in the file.
     std::uint64_t bytes() const { return bytes_; }
     const std::optional<std::string>& failure() const { return failure_; }
-    const TextOrigin& origin() const { return origin_; }
+    const text::TextOrigin& origin() const { return origin_; }
 
 private:
     void begin();
@@ -35,7 +35,7 @@ private:
     void check_limits(std::string_view block);
 
     int fd_ = -1;
-    TextOrigin origin_;
+    text::TextOrigin origin_;
     std::string_view memory_;
     bool known_size_ = true;
     bool begun_ = false;
@@ -51,4 +51,4 @@ private:
     std::string plain_;               ///< the beginning of the text, until it is passed on
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

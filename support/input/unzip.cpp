@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <zlib.h>
 
-namespace lockstep::data {
+namespace lockstep::input {
 namespace {
 
 /// A window of 15 bits. Adding 16 selects the gzip header.
@@ -78,4 +78,4 @@ std::optional<std::string> inflated(std::string_view compressed, std::size_t mos
     return out;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -9,7 +9,7 @@
 
 struct z_stream_s;
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 /// True if a file that begins like this is compressed with gzip.
 bool is_gzip(std::string_view beginning);
@@ -43,4 +43,4 @@ private:
 /// `most` bytes.
 std::optional<std::string> inflated(std::string_view compressed, std::size_t most);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

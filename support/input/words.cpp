@@ -6,7 +6,7 @@
 #include <array>
 #include <chrono>
 
-namespace lockstep::data {
+namespace lockstep::input {
 namespace {
 
 // Below this number, one more digit still fits.
@@ -259,4 +259,4 @@ std::string wall_time_text(WallTime time) {
                        of_day % 1'000);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -9,7 +9,7 @@
 
 /// Parses numbers, durations and times as logs write them. Nothing here uses a locale or floating
 /// point: 0.1 s is exactly 100,000,000 ns.
-namespace lockstep::data {
+namespace lockstep::input {
 
 /// A number as it is written: digits x 10^exponent. Digits that do not fit are cut off.
 struct Decimal {
@@ -53,4 +53,4 @@ std::optional<std::string_view> after(std::string_view text, std::string_view ma
 /// tab.
 std::string_view take_word(std::string_view& text);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -8,7 +8,7 @@
 #include <string_view>
 
 /// Recognises what container runtimes and system logs put around a program's line.
-namespace lockstep::data {
+namespace lockstep::input {
 
 enum class WrapperKind : std::uint8_t {
     None,
@@ -43,4 +43,4 @@ std::optional<Wrapper> json_wrapper(std::string_view line);
 /// for a message of more than 4,096 bytes.
 bool lacks_journal_message(std::string_view line);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

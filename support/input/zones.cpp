@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 std::optional<Duration> zone_named(std::string_view name) {
     // By minutes. IST is missing, because India, Ireland and Israel all use it.
@@ -41,4 +41,4 @@ std::optional<Duration> zone_named(std::string_view name) {
     return std::nullopt;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::input {
 
 /// Returns how far a zone is ahead of UTC, by its abbreviation in upper or lower case: "CEST".
 std::optional<Duration> zone_named(std::string_view name);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::input

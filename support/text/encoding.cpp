@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <sys/stat.h>
 
-namespace lockstep {
+namespace lockstep::text {
 namespace {
 
 /// True if the text begins with two characters of ASCII, each padded with zeros to `unit` bytes.
@@ -52,11 +52,11 @@ std::string conversion(std::string_view filter, const TextOrigin& origin) {
     if (path == "stdin" || path == "/dev/stdin" || path.starts_with("/dev/fd/") ||
         ::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode))
         return fmt::format("pipe it through: {}{}", origin.gzipped ? "zcat | " : "", filter);
-    const std::string file = harness::shell_path(path);
+    const std::string file = shell_path(path);
     return fmt::format("convert it, and use the copy: {} > {}",
                        origin.gzipped ? fmt::format("zcat {} | {}", file, filter)
                                       : fmt::format("{} < {}", filter, file),
-                       harness::shell_path(name_of_copy(origin)));
+                       shell_path(name_of_copy(origin)));
 }
 
 }  // namespace
@@ -82,4 +82,4 @@ std::string line_is_not_utf8(const TextOrigin& origin) {
            conversion("iconv -f WINDOWS-1252 -t UTF-8", origin);
 }
 
-}  // namespace lockstep
+}  // namespace lockstep::text

@@ -6,7 +6,7 @@
 
 /// Lockstep reads only UTF-8. These messages refuse other text. Each ends with a command that
 /// writes a converted copy, so append nothing to them.
-namespace lockstep {
+namespace lockstep::text {
 
 /// Where a text comes from.
 struct TextOrigin {
@@ -21,4 +21,4 @@ std::optional<std::string> refuse_wide_line(std::string_view line, const TextOri
 /// The message for a line that is not UTF-8. Its bytes do not show which code page it is in.
 std::string line_is_not_utf8(const TextOrigin& origin);
 
-}  // namespace lockstep
+}  // namespace lockstep::text

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::text {
 
 std::string escaped(std::string_view text, std::string_view kept) {
     std::string out;
@@ -60,4 +60,4 @@ header p, .hint { color: var(--soft); font-size: 13.5px; max-width: 90ch; overfl
 )";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

@@ -4,7 +4,7 @@
 #include <string_view>
 
 /// What the HTML pages of this program have in common.
-namespace lockstep::harness {
+namespace lockstep::text {
 
 /// Escapes text of unknown origin for HTML, SVG and XML, in elements and in attributes. Markup
 /// becomes plain text. Bytes that are not UTF-8 are spelled out as "\xe9", and so are control
@@ -16,4 +16,4 @@ std::string_view palette();
 /// CSS rules for the body, headings and small print.
 std::string_view page_basics();
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

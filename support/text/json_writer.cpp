@@ -5,7 +5,7 @@
 
 #include <cstddef>
 
-namespace lockstep::history {
+namespace lockstep::text {
 
 std::string quoted(std::string_view text) {
     std::string out = "\"";
@@ -34,4 +34,4 @@ std::string quoted(std::string_view text) {
     return out + "\"";
 }
 
-}  // namespace lockstep::history
+}  // namespace lockstep::text

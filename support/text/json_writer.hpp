@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::history {
+namespace lockstep::text {
 
 /// Returns the text in double quotes and with escapes. A byte that is not UTF-8 becomes
 /// the text `\xe9`, as in printable().
@@ -52,4 +52,4 @@ private:
     std::string body_;
 };
 
-}  // namespace lockstep::history
+}  // namespace lockstep::text

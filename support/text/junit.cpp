@@ -5,7 +5,7 @@
 
 #include <cstddef>
 
-namespace lockstep::harness {
+namespace lockstep::text {
 namespace {
 
 using CaseResult = JunitCase::Result;
@@ -72,4 +72,4 @@ std::string junit_text(std::string_view name, const std::vector<JunitSuite>& sui
         xml_text(name), all.text(), inside);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

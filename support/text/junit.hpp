@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::text {
 
 struct JunitCase {
     enum class Result : std::uint8_t { Passed, Failed, Error, Skipped };
@@ -23,4 +23,4 @@ struct JunitSuite {
 /// give equal bytes.
 std::string junit_text(std::string_view name, const std::vector<JunitSuite>& suites);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdint>
 
-namespace lockstep::harness {
+namespace lockstep::text {
 namespace {
 
 using WideNs = __int128;
@@ -82,4 +82,4 @@ std::optional<Duration> read_length(std::string_view text) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::harness {
+namespace lockstep::text {
 
 /// Reads a length of time as users type it, and as Lockstep prints it: "250ms", "1.5 s", "10min",
 /// "-2s", "2 h 05 min", "90 days", "0". Rounds to nanoseconds. A year has 365 days.
@@ -14,4 +14,4 @@ namespace lockstep::harness {
 /// its own limits.
 std::optional<Duration> read_length(std::string_view text);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

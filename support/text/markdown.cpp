@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cctype>
 
-namespace lockstep::harness {
+namespace lockstep::text {
 namespace {
 
 std::size_t longest_run_of(char mark, std::string_view text) {
@@ -87,4 +87,4 @@ std::string markdown_head(const std::vector<std::string>& cells) {
     return markdown_row(cells) + rule + "\n";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

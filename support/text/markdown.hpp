@@ -5,7 +5,7 @@
 #include <vector>
 
 /// Writes Markdown as GitHub reads it.
-namespace lockstep::harness {
+namespace lockstep::text {
 
 /// Escapes text of unknown origin for a paragraph, a heading, a list or a table. Line breaks become
 /// spaces.
@@ -20,4 +20,4 @@ std::string markdown_row(const std::vector<std::string>& cells);
 /// The first row, and the line below it.
 std::string markdown_head(const std::vector<std::string>& cells);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

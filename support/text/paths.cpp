@@ -3,7 +3,7 @@
 #include "core/base/strings.hpp"
 #include "support/text/text.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::text {
 
 std::string link_target(std::string_view path) {
     return percent_encoded(path, ".~/");
@@ -13,4 +13,4 @@ std::string shell_path(const std::string& path) {
     return shell_word(path.starts_with('-') && path != "-" ? "./" + path : path);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace lockstep::harness {
+namespace lockstep::text {
 namespace {
 
 bool shell_finds(const std::string& name, const std::string& file) {
@@ -45,4 +45,4 @@ std::string program_word(const std::string& name) {
                                                          : started);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

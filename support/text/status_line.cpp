@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <unistd.h>
 
-namespace lockstep::cli {
+namespace lockstep::text {
 namespace {
 
 constexpr std::chrono::milliseconds renewed_every{100};
@@ -49,4 +49,4 @@ void StatusLine::finish() {
     std::fflush(stderr);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::text

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <string_view>
 
-namespace lockstep::cli {
+namespace lockstep::text {
 
 /// Shows the progress of long work on standard error. A terminal that can overwrite lines gets one
 /// line that is updated in place. Otherwise, a new line is printed every ten seconds.
@@ -35,4 +35,4 @@ private:
     Clock::time_point shown_;
 };
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::text

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <optional>
 
-namespace lockstep {
+namespace lockstep::text {
 namespace {
 
 constexpr std::size_t escape_length = 4;
@@ -46,4 +46,4 @@ std::string restore_stray_bytes(std::string_view text) {
     return out;
 }
 
-}  // namespace lockstep
+}  // namespace lockstep::text

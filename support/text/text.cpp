@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::text {
 
 std::size_t width_for(int fd) {
     winsize size{};
@@ -213,4 +213,4 @@ std::string shell_word(const std::string& word) {
     return out + "'";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

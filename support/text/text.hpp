@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Formats text for terminals: colours, line breaks, tables, numbers and durations.
-namespace lockstep::harness {
+namespace lockstep::text {
 
 enum class Tone : std::uint8_t { Plain, Good, Bad, Warn, Faint, Strong };
 
@@ -90,4 +90,4 @@ private:
     std::vector<Row> rows_;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::text

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstring>
 
-namespace lockstep {
+namespace lockstep::text {
 
 std::size_t utf8_length(std::string_view text) {
     const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
@@ -38,4 +38,4 @@ std::size_t first_stray_byte(std::string_view text) {
     return std::string_view::npos;
 }
 
-}  // namespace lockstep
+}  // namespace lockstep::text

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <string_view>
 
-namespace lockstep {
+namespace lockstep::text {
 
 /// Returns the length in bytes of the first character (RFC 3629, section 4). Returns 0 if the text
 /// is empty or does not begin with valid UTF-8.
@@ -16,4 +16,4 @@ inline bool is_utf8(std::string_view text) {
     return first_stray_byte(text) == std::string_view::npos;
 }
 
-}  // namespace lockstep
+}  // namespace lockstep::text

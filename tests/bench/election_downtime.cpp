@@ -189,11 +189,11 @@ std::string plot(std::span<const Medians> all) {
     constexpr double row = 28;
     constexpr double bottom = top + row * ranges.size();
     constexpr std::string_view title = "Median downtime after a leader's crash";
-    const auto scale = lease::Scale::of(10, 100'000, left, right);
-    lease::Canvas canvas;
-    const auto thesis = [&](lease::Place at) { canvas.circle(at, 7, "known"); };
-    const auto stated = [&](lease::Place at) { canvas.circle(at, 4.5, "dot"); };
-    const auto fitted = [&](lease::Place at) {
+    const auto scale = plot::Scale::of(10, 100'000, left, right);
+    plot::Canvas canvas;
+    const auto thesis = [&](plot::Place at) { canvas.circle(at, 7, "known"); };
+    const auto stated = [&](plot::Place at) { canvas.circle(at, 4.5, "dot"); };
+    const auto fitted = [&](plot::Place at) {
         canvas.line({at.x, at.y - 11}, {at.x, at.y + 11}, "limit");
     };
     canvas.text({16, 24}, title, "title strong");
@@ -208,7 +208,7 @@ std::string plot(std::span<const Medians> all) {
     fitted({right + 110, top - 14});
     for (const double tick : scale.ticks(5)) {
         canvas.line({scale.at(tick), top}, {scale.at(tick), bottom}, "grid");
-        canvas.text({scale.at(tick), bottom + 18}, lease::tick_text(tick), "tick mid");
+        canvas.text({scale.at(tick), bottom + 18}, plot::tick_text(tick), "tick mid");
     }
     canvas.text({(left + right) / 2, bottom + 40}, "downtime, ms", "tick mid");
     canvas.text({right + 128, bottom + 18}, "difference", "tick end");
@@ -223,7 +223,7 @@ std::string plot(std::span<const Medians> all) {
         canvas.text({right + 128, y + 5}, difference(fitted_ms, range), "end");
         y += row;
     }
-    return lease::svg_of(canvas, right + 144, bottom + 54, title, true);
+    return plot::svg_of(canvas, right + 144, bottom + 54, title, true);
 }
 
 int measure(int argc, char** argv) {

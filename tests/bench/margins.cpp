@@ -64,7 +64,7 @@ int measure_all(const std::vector<std::string>& words) {
         fmt::print(stderr, "usage: bench_margins FIRST_SEED SEEDS SCENARIO...\n");
         return 2;
     }
-    services::add_all_services();
+    program::add_all_services();
     Closest closest;
     std::uint64_t failed = 0;
     for (auto name = words.begin() + 2; name != words.end(); ++name) {

@@ -26,7 +26,7 @@ int main(int argc, char** argv) {
         fmt::print(stderr, "usage: bench_scenario NAME [KEY=VALUE...] SEEDS\n");
         return 2;
     }
-    services::add_all_services();
+    lockstep::program::add_all_services();
     const auto scenario = harness::load_scenario(argv[1], {argv + 2, argv + argc - 1});
     if (!scenario) {
         fmt::print(stderr, "bench_scenario: {}\n", scenario.error().message);

@@ -258,16 +258,16 @@ TEST_CASE("outputs: a name that is not UTF-8 gives a repro that replays, and val
           "lease caf* --lease 5s,9s --seeds 1 --json 1 --html 2 --csv 5"}) {
         INFO(command);
         CHECK(folder.lockstep_says(command).code == 1);
-        CHECK(is_utf8(shell_in(folder, "cat [1-5]").out));
+        CHECK(text::is_utf8(shell_in(folder, "cat [1-5]").out));
     }
-    CHECK(history::quoted("\xe9 \xc3\xa9 \xc2!") == "\"\\\\xe9 \xc3\xa9 \\\\xc2!\"");
-    const std::string escape = escape_stray_bytes("\xff");
+    CHECK(text::quoted("\xe9 \xc3\xa9 \xc2!") == "\"\\\\xe9 \xc3\xa9 \\\\xc2!\"");
+    const std::string escape = text::escape_stray_bytes("\xff");
     for (const std::string& bytes :
          {std::string("\x80\xbf\xc0\xff\xf4\x8f"), escape, "\xf4" + escape}) {
-        CHECK(is_utf8(escape_stray_bytes(bytes)));
-        CHECK(restore_stray_bytes(escape_stray_bytes(bytes)) == bytes);
+        CHECK(text::is_utf8(text::escape_stray_bytes(bytes)));
+        CHECK(text::restore_stray_bytes(text::escape_stray_bytes(bytes)) == bytes);
     }
-    CHECK(escape_stray_bytes("\xc3\xa9 \\xe9") == "\xc3\xa9 \\xe9");
+    CHECK(text::escape_stray_bytes("\xc3\xa9 \\xe9") == "\xc3\xa9 \\xe9");
 }
 
 }  // namespace lockstep::test::program

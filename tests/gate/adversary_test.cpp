@@ -193,12 +193,12 @@ TEST_CASE("adversary: listed moves are played and told, and faults are refused")
 }
 
 TEST_CASE("gate: the random search has had half of the time wherever the budget ends") {
-    using harness::Lane;
-    using enum harness::Turns::Work;
+    using gate::Lane;
+    using enum gate::Turns::Work;
     for (const auto adversary : {None, Optional}) {
-        const harness::Turns::Open open{adversary, Optional, Needed};
-        harness::Turns turns(std::chrono::seconds(2));
-        std::array<int, harness::lane_count> taken{};
+        const gate::Turns::Open open{adversary, Optional, Needed};
+        gate::Turns turns(std::chrono::seconds(2));
+        std::array<int, gate::lane_count> taken{};
         for (int turn = 1; turn <= 100; ++turn) {
             const Lane lane = turns.next(open).value_or(Lane::Fixed);
             turns.took(lane, open, std::chrono::seconds(1));

@@ -14,11 +14,11 @@
 namespace lockstep::test::gate_budget {
 namespace {
 
-using Said = harness::BaselineAnswer::Verdict;
+using Said = gate::BaselineAnswer::Verdict;
 
 TEST_CASE("gate: only the same crash or kind of violation is pre-existing") {
     const auto crashed = [](const std::string& detail) {
-        return harness::read_baseline(
+        return gate::read_baseline(
                    R"({"properties":[],"end":"crashed","end_detail":)" + detail + "}",
                    {std::nullopt, "crashed-log-cpp-ready"})
             .verdict;
@@ -29,41 +29,42 @@ TEST_CASE("gate: only the same crash or kind of violation is pre-existing") {
         CHECK(crashed(other) == Said::FailsOtherwise);
     const char* late =
         R"({"properties":[{"property":"TIME-2","verdict":"violated","kind":"ended-late"}]})";
-    CHECK(harness::read_baseline(late, {properties::PropertyId::Time2, "ended-late"}).verdict ==
+    CHECK(gate::read_baseline(late, {properties::PropertyId::Time2, "ended-late"}).verdict ==
           Said::FailsToo);
-    CHECK(harness::read_baseline(late, {properties::PropertyId::Time2, "ended-early"}).verdict ==
+    CHECK(gate::read_baseline(late, {properties::PropertyId::Time2, "ended-early"}).verdict ==
           Said::FailsOtherwise);
     CHECK(says(program::lockstep_says("run fencing-none --json -"), R"("kind": "lost-update")"));
 
     const program::Folder folder;
-    harness::BaselineQuestion question;
+    gate::BaselineQuestion question;
     question.program = folder.write("baseline", "#!/bin/sh\nkill -KILL $$\n");
     question.name = "calm";
     std::filesystem::permissions(question.program, std::filesystem::perms::owner_all);
     for (const int signal : {SIGKILL, SIGSEGV}) {
-        question.why = fingerprints(harness::fatal_outcome(harness::signal_text(signal))).front();
-        CHECK(ask_baseline(question).verdict ==
+        question.why =
+            repro::fingerprints(harness::fatal_outcome(harness::signal_text(signal))).front();
+        CHECK(gate::ask_baseline(question).verdict ==
               (signal == SIGKILL ? Said::FailsToo : Said::FailsOtherwise));
     }
 }
 
 TEST_CASE("gate: without time for causes, failures block, or are undecided if they may be known") {
-    harness::GatePlan plan;
+    gate::GatePlan plan;
     plan.scenarios = {harness::load_scenario("fencing-none", {}).value()};
     plan.scenarios.front().expect.clear();
     plan.repeats = {{"fencing-none", {}}};
     plan.seeds = plan.min_seeds = plan.twice_ppm = 0;
-    auto ran = run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {});
+    auto ran = gate::run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {});
     ran.elapsed = plan.budget;
-    const auto code_with = [&](const std::string& kind, std::optional<harness::Cause> cause) {
-        const std::vector<harness::KnownFailure> known{
+    const auto code_with = [&](const std::string& kind, std::optional<repro::Cause> cause) {
+        const std::vector<gate::KnownFailure> known{
             {{properties::PropertyId::Fence2, kind, cause}, "", "", 1}};
-        harness::GateReport report = ran;
-        find_reasons(plan, known, report);
-        set_standings(report, known, 1);
-        return exit_code(harness::verdict_of(report));
+        gate::GateReport report = ran;
+        gate::find_reasons(plan, known, report);
+        gate::set_standings(report, known, 1);
+        return exit_code(gate::verdict_of(report));
     };
-    const harness::Cause delay{harness::Cause::Trouble::Delay};
+    const repro::Cause delay{repro::Cause::Trouble::Delay};
     CHECK(code_with("copy-refused", delay) == harness::ExitCode::Violated);
     CHECK(code_with("lost-update", {}) == harness::ExitCode::AsExpected);
     CHECK(code_with("lost-update", delay) == harness::ExitCode::Undecided);
@@ -93,7 +94,7 @@ TEST_CASE("gate: swarms of the service under test get more seeds, unless --seeds
 
 TEST_CASE("gate: a stage runs each seed once, in ascending order") {
     for (std::uint64_t seeds = 0; seeds < 12; ++seeds) {
-        const harness::SeedOrder order{{0, 2}, 100, seeds, {1}, {3}};
+        const gate::SeedOrder order{{0, 2}, 100, seeds, {1}, {3}};
         std::vector<std::uint64_t> runs(4);
         for (std::uint64_t place = 0; place < order.size(); ++place)
             CHECK(order[place].seed == 100 + runs.at(order[place].subject)++);

@@ -29,19 +29,19 @@
 namespace lockstep::test::gate_change {
 namespace {
 
-using harness::GateFailure;
-using harness::Standing;
+using gate::GateFailure;
+using gate::Standing;
 using program::says;
 
 TEST_CASE("change: only a large shift in nearly all seeds is clear") {
     const auto shift = [](auto after, std::int64_t least = 0) {
-        std::vector<harness::FigurePair> pairs;
+        std::vector<gate::FigurePair> pairs;
         pairs.reserve(20);
         for (std::int64_t seed = 0; seed < 20; ++seed)
             pairs.emplace_back(1'000 + seed, after(1'000 + seed));
-        return harness::clear_shift(pairs, least);
+        return gate::clear_shift(pairs, least);
     };
-    CHECK(shift([](auto before) { return before * 2; }) == harness::FigurePair(1'009, 2'019));
+    CHECK(shift([](auto before) { return before * 2; }) == gate::FigurePair(1'009, 2'019));
     CHECK(shift([](auto before) { return before - 200; }));
     CHECK_FALSE(shift([](auto before) { return before; }));
     CHECK_FALSE(shift([](auto before) { return before + 50; }));
@@ -84,74 +84,74 @@ TEST_CASE("change: adjacent statements that never ran are one annotation, and bl
                                       {"last", line},
                                       {"function", "f"},
                                       {"follows", line == 11 || line == 12}});
-    harness::GateReport report{{}, nothing_settled()};
+    gate::GateReport report{{}, nothing_settled()};
     const auto text = [&](std::array<unsigned char, 4> ran) {
-        report.change.changed = harness::changed_code(list.dump(), ran);
-        return program::Answer{
-            0, gate_result_text(report, {.paint = {}, .verbose = true}) + gate_annotations(report)};
+        report.change.changed = gate::changed_code(list.dump(), ran);
+        return program::Answer{0, gate::gate_result_text(report, {.paint = {}, .verbose = true}) +
+                                      gate::gate_annotations(report)};
     };
     CHECK(says(text({1, 1, 1, 1}), "does not mean that it is tested"));
     const auto said = text({1, 0, 0, 0});
     CHECK(says(said, "4 statements in core/; 3 never ran: core/a.cpp:11-12, core/a.cpp:20"));
     CHECK(says(said, "not measured: core/a.hpp:3 (a header)"));
     CHECK(says(said, "::warning file=core/a.cpp,line=11,endLine=12,title=never ran::"));
-    CHECK(exit_code(harness::verdict_of(report)) ==
-          exit_code(verdict_of(harness::GateReport{{}, nothing_settled()})));
+    CHECK(exit_code(gate::verdict_of(report)) ==
+          exit_code(gate::verdict_of(gate::GateReport{{}, nothing_settled()})));
 
-    if (report.change.changed) harness::forget_never_ran(*report.change.changed);
-    const program::Answer early{
-        0, gate_result_text(report, {.paint = {}, .verbose = true}) + gate_annotations(report)};
+    if (report.change.changed) gate::forget_never_ran(*report.change.changed);
+    const program::Answer early{0, gate::gate_result_text(report, {.paint = {}, .verbose = true}) +
+                                       gate::gate_annotations(report)};
     CHECK(says(early, "stopped early, before 3 of them had run"));
     CHECK_FALSE(says(early, "never ran"));
 }
 
 TEST_CASE("change: a changed file is named if mixed runs leave out its part") {
-    CHECK(harness::files_left_out(
+    CHECK(gate::files_left_out(
               {"core/holder/http.cpp", "core/node/greeting.cpp", "core/raft/wal.cpp"})
               .empty());
     for (const std::string file :
          {"core/holder/session.cpp", "core/node/links.hpp", "serve/daemon/connections/peers.cpp"})
-        CHECK(harness::files_left_out({file}).at(0).starts_with(file));
+        CHECK(gate::files_left_out({file}).at(0).starts_with(file));
     const std::vector<std::string> many(8, "serve/daemon/main.cpp");
-    CHECK(harness::files_left_out(many).at(0).contains(" and 3 more ("));
+    CHECK(gate::files_left_out(many).at(0).contains(" and 3 more ("));
 }
 
 TEST_CASE("change: no failure is called pre-existing if old processes share changed code") {
     using Files = std::vector<std::string>;
     const Files files{"core/holder/http.cpp", "core/node/greeting.cpp", "core/raft/wal.cpp"};
-    CHECK(harness::files_shared_with_old(files, true) == Files{files[1]});
-    CHECK(harness::files_shared_with_old(files, false) == Files{files[0], files[1]});
+    CHECK(gate::files_shared_with_old(files, true) == Files{files[1]});
+    CHECK(gate::files_shared_with_old(files, false) == Files{files[0], files[1]});
 
-    harness::GateReport report{{}, nothing_settled()};
+    gate::GateReport report{{}, nothing_settled()};
     GateFailure& failure = report.failures.emplace_back();
     failure.versions = GateFailure::Versions::Old;
     failure.shared_files = files[1];
-    set_standings(report, {}, 20290101);
+    gate::set_standings(report, {}, 20290101);
     CHECK(failure.standing == Standing::Unclear);
-    CHECK(baseline_words(failure).ends_with("with the new ones: core/node/greeting.cpp"));
+    CHECK(gate::baseline_words(failure).ends_with("with the new ones: core/node/greeting.cpp"));
 }
 
 TEST_CASE("change: an equal core is no second version") {
-    harness::GateReport report{{}, nothing_settled()};
+    gate::GateReport report{{}, nothing_settled()};
     report.change.upgrades = {
         .base = "abcdef012345", .least = 100, .runs = 100, .has_same_core = true};
-    const program::Answer said{0, gate_result_text(report, {.paint = {}, .verbose = true})};
+    const program::Answer said{0, gate::gate_result_text(report, {.paint = {}, .verbose = true})};
     CHECK(says(said, "no second version"));
     CHECK_FALSE(says(said, "both versions"));
-    CHECK(harness::verdict_of(report).texts(harness::Status::Inconclusive) ==
-          harness::verdict_of(harness::GateReport{{}, nothing_settled()})
+    CHECK(gate::verdict_of(report).texts(harness::Status::Inconclusive) ==
+          gate::verdict_of(gate::GateReport{{}, nothing_settled()})
               .texts(harness::Status::Inconclusive));
 }
 
 TEST_CASE("change: if mixed runs use up the budget, the advice goes by their speed") {
-    harness::GateReport report{{}, nothing_settled()};
+    gate::GateReport report{{}, nothing_settled()};
     report.budget = report.elapsed = std::chrono::seconds(40);
     report.searches = {{.name = "random faults", .least = 5'000}};
     report.change.upgrades = {.base = "abcdef012345", .least = 100};
-    CHECK(harness::needed_budget(report).count() == 0);
+    CHECK(gate::needed_budget(report).count() == 0);
     report.change.upgrades = {.base = "abcdef012345", .least = 100, .runs = 96, .wall_ms = 9'600};
-    CHECK(harness::needed_budget(report) > 5'100 * std::chrono::milliseconds(100));
-    CHECK(harness::needed_budget(report) < std::chrono::minutes(30));
+    CHECK(gate::needed_budget(report) > 5'100 * std::chrono::milliseconds(100));
+    CHECK(gate::needed_budget(report) < std::chrono::minutes(30));
 }
 
 /// events::Applied, as another commit might have had it.
@@ -193,17 +193,17 @@ TEST_CASE("change: an intended difference excuses only the mixed runs with its b
     using enum GateFailure::Versions;
     const program::Folder folder;
     const auto load = [&](const std::string& base) {
-        return harness::load_known(folder.write(
+        return gate::load_known(folder.write(
             "known.toml",
             "[\"RAFT-5/differ\"]\nlink = \"x\"\nowner = \"y\"\nexpires = 2030-01-01\n" + base));
     };
     const auto standing = [&](GateFailure::Versions versions, const std::string& base,
-                              harness::Day today = 20290101) {
-        harness::GateReport report{{}, nothing_settled()};
+                              gate::Day today = 20290101) {
+        gate::GateReport report{{}, nothing_settled()};
         report.change.upgrades = {.base = "abcdef012345"};
         report.failures.emplace_back().why = {properties::PropertyId::Raft5, "differ"};
         report.failures.back().versions = versions;
-        set_standings(report, load(base).value(), today);
+        gate::set_standings(report, load(base).value(), today);
         return report.failures.back().standing;
     };
     const std::string ours = R"(base = "abcdef0")";
@@ -228,17 +228,17 @@ TEST_CASE("change: an intended difference does not excuse two holders or a crash
     for (const auto& [id, moment] :
          {std::pair(Raft1, 1), {Raft5, 2}, {Lock1, 3}, {Belief1, 4}, {Act1, 5}})
         ledger.open().violated(id, "kind", {sim::SimTime{moment}, {}, 0}, [] { return ""; });
-    const auto crashed_run = [&](const std::vector<harness::KnownFailure>& known) {
+    const auto crashed_run = [&](const std::vector<gate::KnownFailure>& known) {
         harness::Outcome run;
         run.reports =
             decide(ledger, {.is_known_difference = [&](const auto&) { return !known.empty(); }});
         run.end = harness::End::Crashed;
-        harness::drop_echoes(run, known);
+        gate::drop_echoes(run, known);
         return run;
     };
     const auto left = [](const harness::Outcome& outcome) {
         Ids ids;
-        for (const harness::Fingerprint& why : harness::fingerprints(outcome))
+        for (const repro::Fingerprint& why : repro::fingerprints(outcome))
             if (why.property) ids.push_back(*why.property);
         CHECK(std::ranges::count_if(outcome.reports,
                                     [](const auto& one) { return one.first.has_value(); }) == 5);
@@ -258,7 +258,7 @@ TEST_CASE("change: an intended difference does not excuse two holders or a crash
 
 TEST_CASE("change: runs with one version, or that the base fails alone, do not make a pass") {
     const auto doubts = [](std::uint64_t upgraded, std::uint64_t failed_with_old) {
-        harness::GateReport report{{}, nothing_settled()};
+        gate::GateReport report{{}, nothing_settled()};
         report.change.upgrades = {.base = "abcdef012345",
                                   .planned = 100,
                                   .least = 100,
@@ -267,7 +267,7 @@ TEST_CASE("change: runs with one version, or that the base fails alone, do not m
         report.failures.emplace_back().versions = GateFailure::Versions::Old;
         report.failures.back().runs = failed_with_old;
         return std::ranges::count_if(
-            harness::verdict_of(report).texts(harness::Status::Inconclusive),
+            gate::verdict_of(report).texts(harness::Status::Inconclusive),
             [](const std::string& doubt) { return doubt.contains("tested an upgrade"); });
     };
     CHECK(doubts(90, 5) == 0);

@@ -24,28 +24,30 @@ constexpr properties::Design changed = []() consteval {
 
 TEST_CASE("design: it concerns only runs of Lockstep's own core") {
     std::vector scenarios{harness::load_scenario("calm", {}).value()};
-    CHECK(harness::design_statements(scenarios, changed).size() == 2);
-    CHECK(harness::design_statements(scenarios, properties::Design()).empty());
+    CHECK(gate::design_statements(scenarios, changed).size() == 2);
+    CHECK(gate::design_statements(scenarios, properties::Design()).empty());
     scenarios.front().service = "redis";
-    CHECK(harness::design_statements(scenarios, changed).empty());
+    CHECK(gate::design_statements(scenarios, changed).empty());
 }
 
 TEST_CASE("design: each report of the gate names it, whatever the result") {
-    harness::GatePlan plan;
+    gate::GatePlan plan;
     plan.scenarios = {harness::load_scenario("calm", {}).value()};
     plan.repeats = {{"calm", {}}};
     plan.corpus = 1;
     plan.seeds = plan.min_seeds = plan.twice_ppm = 0;
-    auto report = harness::run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {});
-    report.design = harness::design_statements(plan.scenarios, changed);
+    auto report = gate::run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {});
+    report.design = gate::design_statements(plan.scenarios, changed);
     for (const bool interrupted : {false, true}) {
         report.interrupted = interrupted;
-        CHECK(verdict_of(report).has_passed() != interrupted);
+        CHECK(gate::verdict_of(report).has_passed() != interrupted);
         for (const std::string& text :
-             {gate_result_text(report, {.paint = {}, .verbose = true}), gate_markdown(report)})
+             {gate::gate_result_text(report, {.paint = {}, .verbose = true}),
+              gate::gate_markdown(report)})
             for (const char* reason : {"joint consensus", "leader leases"})
                 CHECK(text.contains(reason));
-        CHECK(nlohmann::json::parse(gate_json(report, {})).at("design") == changed.statements());
+        CHECK(nlohmann::json::parse(gate::gate_json(report, {})).at("design") ==
+              changed.statements());
     }
 }
 

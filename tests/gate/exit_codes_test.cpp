@@ -33,7 +33,7 @@ void write_input(const Cases& cases, const std::string& scenario) {
                 scenario + "\n[repro]\nseed = 2\nfingerprint = 'BELIEF-1/two-clients-believe'\n" +
                     "digest = '0000000000000000'\ncontent = '0000000000000000'\nbuild = ''\n" +
                     "plan_epoch = " + std::to_string(scenario::plan_epoch) + "\nversion = '" +
-                    harness::own_version() + "'\n");
+                    repro::own_version() + "'\n");
 }
 
 std::string late_write_with(const std::string& keys) {

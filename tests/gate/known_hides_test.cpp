@@ -35,11 +35,11 @@ TEST_CASE("known: each kind of violation of a property needs its own entry") {
 }
 
 TEST_CASE("known: the calls that met one kind of outage are one failure") {
-    const auto of = [](const char* text) { return harness::parse_fingerprint(text).value(); };
-    const std::vector<harness::KnownFailure> known{
+    const auto of = [](const char* text) { return repro::parse_fingerprint(text).value(); };
+    const std::vector<gate::KnownFailure> known{
         {of("AVAIL-1/release-unanswered/delay"), "", "", 0, 0}};
     const auto reason = [&](const char* second) {
-        return to_string(harness::reason_of({known[0].fingerprint, of(second)}, known)->why);
+        return repro::to_string(gate::reason_of({known[0].fingerprint, of(second)}, known)->why);
     };
     CHECK(reason("AVAIL-1/renewal-unanswered/delay") == "AVAIL-1/release-unanswered/delay");
     CHECK(reason("AVAIL-1/renewal-unanswered/failover") == "AVAIL-1/renewal-unanswered/failover");
@@ -71,10 +71,10 @@ TEST_CASE("known: a late run shows an early warning and a second kind beside a k
     REQUIRE(decode_summary(sent.bytes(), received));
     tally.add(received);
 
-    const auto found = harness::examine({{nullptr, &tally.failures().back()}}, 1).front();
-    const auto reason = harness::reason_of(
-        found, {{{{}, "stuck"}, "", "", 0, 0}, {{Live5, "first"}, "", "", 0, 0}});
-    CHECK((reason ? to_string(reason->why) : "") ==
+    const auto found = repro::examine({{nullptr, &tally.failures().back()}}, 1).front();
+    const auto reason =
+        gate::reason_of(found, {{{{}, "stuck"}, "", "", 0, 0}, {{Live5, "first"}, "", "", 0, 0}});
+    CHECK((reason ? repro::to_string(reason->why) : "") ==
           (is_warning ? "AUDIT-1/hidden" : "LIVE-5/hidden"));
 }
 

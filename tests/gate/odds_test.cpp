@@ -62,11 +62,11 @@ harness::Batch paused_batch(std::uint64_t runs, std::uint64_t fired) {
     return batch;
 }
 
-Result<std::vector<harness::KnownFailure>> known_from(const std::string& text) {
+Result<std::vector<gate::KnownFailure>> known_from(const std::string& text) {
     const auto path = std::filesystem::temp_directory_path() /
                       ("lockstep-known-" + std::to_string(::getpid()) + ".toml");
     std::ofstream(path, std::ios::binary) << text;
-    auto known = harness::load_known(path.string());
+    auto known = gate::load_known(path.string());
     std::filesystem::remove(path);
     return known;
 }
@@ -116,56 +116,56 @@ TEST_CASE("shard: taken from the command line, or from what schedulers set") {
 }
 
 TEST_CASE("gate: chances of counts are those of the textbooks") {
-    CHECK(near(harness::binomial_below(10, 0.5, 3), 56.0 / 1024));
-    CHECK(near(harness::poisson_below(2, 2), 3 * std::exp(-2.0)));
-    CHECK(near(harness::rate_at_most(0, 100, 0.05), 1 - std::pow(0.05, 0.01)));
-    CHECK(near(harness::rate_at_least(100, 100, 0.05), std::pow(0.05, 0.01)));
-    CHECK(harness::rate_at_most(5, 100, 0.025) > 0.1128);
-    CHECK(harness::rate_at_most(5, 100, 0.025) < 0.1129);
-    const auto least = harness::least_of_binomial(70, 0.955, 2.5e-9);
-    CHECK(harness::binomial_below(70, 0.955, least) <= 2.5e-9);
-    CHECK(harness::binomial_below(70, 0.955, least + 1) > 2.5e-9);
-    CHECK(harness::least_of_binomial(70, 0.041, 2.5e-9) == 0);
-    CHECK(harness::least_of_sum(0.5, 0.9) == 0);
-    CHECK(harness::poisson_below(100, harness::least_of_sum(100, 1e-9)) <= 1e-9);
+    CHECK(near(gate::binomial_below(10, 0.5, 3), 56.0 / 1024));
+    CHECK(near(gate::poisson_below(2, 2), 3 * std::exp(-2.0)));
+    CHECK(near(gate::rate_at_most(0, 100, 0.05), 1 - std::pow(0.05, 0.01)));
+    CHECK(near(gate::rate_at_least(100, 100, 0.05), std::pow(0.05, 0.01)));
+    CHECK(gate::rate_at_most(5, 100, 0.025) > 0.1128);
+    CHECK(gate::rate_at_most(5, 100, 0.025) < 0.1129);
+    const auto least = gate::least_of_binomial(70, 0.955, 2.5e-9);
+    CHECK(gate::binomial_below(70, 0.955, least) <= 2.5e-9);
+    CHECK(gate::binomial_below(70, 0.955, least + 1) > 2.5e-9);
+    CHECK(gate::least_of_binomial(70, 0.041, 2.5e-9) == 0);
+    CHECK(gate::least_of_sum(0.5, 0.9) == 0);
+    CHECK(gate::poisson_below(100, gate::least_of_sum(100, 1e-9)) <= 1e-9);
 }
 
 TEST_CASE("gate: scenarios whose seeds draw the same faults miss no minimum by chance") {
     const std::uint64_t scenarios = few_or_all(5U, 20U);
     for (const std::uint64_t runs : first_or_all(2, {34U, 300U, 3'000U})) {
         harness::Batch batch;
-        std::vector<harness::Rate> rates;
+        std::vector<gate::Rate> rates;
         for (std::uint64_t one = 0; one < scenarios; ++one) {
             harness::Tally& tally =
                 batch.tallies.emplace_back(std::to_string(one), harness::Demands());
             for (std::uint64_t seed = 1; seed <= runs; ++seed) tally.add(held_outcome(seed));
-            rates.push_back({tally.scenario(), harness::Feat::Fault, "pause", 2'000, 10'000});
+            rates.push_back({tally.scenario(), gate::Feat::Fault, "pause", 2'000, 10'000});
         }
-        const harness::Minimum all = harness::minimums(batch, rates).back();
-        INFO(harness::missed_text(all));
+        const gate::Minimum all = gate::minimums(batch, rates).back();
+        INFO(gate::missed_text(all));
         REQUIRE(all.scenario.empty());
         // The worst case: a seed fires the fault in all scenarios, or in none.
         const std::uint64_t seeds_needed = (all.least + scenarios - 1) / scenarios;
-        CHECK(harness::binomial_below(runs, 0.2, seeds_needed) <= harness::gate_chance);
+        CHECK(gate::binomial_below(runs, 0.2, seeds_needed) <= gate::gate_chance);
         if (runs >= 300) CHECK(all.least > runs * scenarios / 50);
     }
 }
 
 TEST_CASE("gate: a kind of fault that fires too rarely misses its minimum, a rare mark has none") {
-    const auto rates = harness::measured_rates(paused_batch(200, 200));
-    const auto parsed = harness::parse_rates(harness::rates_text(rates), "rates");
+    const auto rates = gate::measured_rates(paused_batch(200, 200));
+    const auto parsed = gate::parse_rates(gate::rates_text(rates), "rates");
     REQUIRE(parsed);
     CHECK(parsed.value() == rates);
     std::uint64_t missed = 0;
-    for (const auto& one : harness::minimums(paused_batch(70, 70), rates)) {
-        INFO(harness::missed_text(one));
+    for (const auto& one : gate::minimums(paused_batch(70, 70), rates)) {
+        INFO(gate::missed_text(one));
         CHECK(one.met());
-        if (one.feat == harness::Feat::Mark) CHECK(one.least == 0);
-        if (one.feat == harness::Feat::Fault && !one.scenario.empty()) CHECK(one.least > 45);
+        if (one.feat == gate::Feat::Mark) CHECK(one.least == 0);
+        if (one.feat == gate::Feat::Fault && !one.scenario.empty()) CHECK(one.least > 45);
     }
-    for (const auto& one : harness::minimums(paused_batch(70, 20), rates)) missed += !one.met();
+    for (const auto& one : gate::minimums(paused_batch(70, 20), rates)) missed += !one.met();
     CHECK(missed == 2);  // in the scenario, and over all
-    const auto bad = harness::parse_rates("one fault pause 3 2\n", "rates");
+    const auto bad = gate::parse_rates("one fault pause 3 2\n", "rates");
     REQUIRE_FALSE(bad);
     CHECK(bad.error().line == 1);
 }
@@ -199,7 +199,7 @@ TEST_CASE("gate: a known failure has one cause, or any") {
                                   entry("LOCK-1/b/failover", "b"));
     REQUIRE(known);
     const auto owner = [&](const std::string& found) -> std::string {
-        const auto* one = harness::find_known(known.value(), *harness::parse_fingerprint(found));
+        const auto* one = gate::find_known(known.value(), *repro::parse_fingerprint(found));
         return one == nullptr ? "" : one->owner;
     };
     CHECK(owner("LOCK-1/a/failover") == "one");
@@ -210,30 +210,30 @@ TEST_CASE("gate: a known failure has one cause, or any") {
 }
 
 TEST_CASE("gate: what blocks, and what passes") {
-    using harness::BaselineAnswer;
-    using harness::GateStage;
-    harness::GateReport report{{}, nothing_settled()};
+    using gate::BaselineAnswer;
+    using gate::GateStage;
+    gate::GateReport report{{}, nothing_settled()};
     report.pr = true;
-    harness::GateFailure failure;
+    gate::GateFailure failure;
     failure.why = {PropertyId::Lock1, "a"};
     failure.stage = GateStage::Fresh;
     report.failures = {failure};
     report.all.tallies = {{"one", {}}};
     report.all.repeats = {{"one", {}}};
-    const auto standing = [&](const std::vector<harness::KnownFailure>& known) {
-        harness::set_standings(report, known, 20'260'301);
+    const auto standing = [&](const std::vector<gate::KnownFailure>& known) {
+        gate::set_standings(report, known, 20'260'301);
         return report.failures[0].standing;
     };
-    using harness::Standing;
+    using gate::Standing;
     CHECK(standing({}) == Standing::Blocks);
-    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::Violated);
+    CHECK(exit_code(gate::verdict_of(report)) == harness::ExitCode::Violated);
     CHECK(standing({{{PropertyId::Lock1, "a"}, "l", "o", 20'260'301, 1}}) == Standing::Known);
-    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::AsExpected);
+    CHECK(exit_code(gate::verdict_of(report)) == harness::ExitCode::AsExpected);
     CHECK(standing({{{PropertyId::Lock1, "a"}, "l", "o", 20'260'228, 1}}) == Standing::Expired);
     CHECK(standing({{{PropertyId::Lock1, "b"}, "l", "o", 20'260'301, 1}}) == Standing::Blocks);
     report.failures[0].baseline.verdict = BaselineAnswer::Verdict::FailsToo;
     CHECK(standing({}) == Standing::PreExisting);
-    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::AsExpected);
+    CHECK(exit_code(gate::verdict_of(report)) == harness::ExitCode::AsExpected);
     report.failures[0].stage = GateStage::Corpus;
     CHECK(standing({}) == Standing::Blocks);
     report.failures[0].stage = GateStage::Fresh;
@@ -242,34 +242,34 @@ TEST_CASE("gate: what blocks, and what passes") {
     report.failures.clear();
     report.differing = {{}};
     report.all.tallies = {{"one", {}}};
-    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::Inconclusive);
+    CHECK(exit_code(gate::verdict_of(report)) == harness::ExitCode::Inconclusive);
 }
 
 TEST_CASE("gate: what a baseline says of the run is compared by property") {
-    using Verdict = harness::BaselineAnswer::Verdict;
-    const harness::Fingerprint why{PropertyId::Lock1, "a"};
+    using Verdict = gate::BaselineAnswer::Verdict;
+    const repro::Fingerprint why{PropertyId::Lock1, "a"};
     const auto said = [&](const std::string& code) {
-        return harness::read_baseline("{\"end\":\"finished\",\"properties\":[{\"property\":\"" +
-                                          code + "\",\"verdict\":\"violated\"}]}",
-                                      why)
+        return gate::read_baseline("{\"end\":\"finished\",\"properties\":[{\"property\":\"" + code +
+                                       "\",\"verdict\":\"violated\"}]}",
+                                   why)
             .verdict;
     };
     CHECK(said("LOCK-1") == Verdict::FailsToo);
     CHECK(said("LOCK-2") == Verdict::FailsOtherwise);
-    CHECK(harness::read_baseline("{\"properties\":[]}", why).verdict == Verdict::Held);
+    CHECK(gate::read_baseline("{\"properties\":[]}", why).verdict == Verdict::Held);
     // What else the run violates must be violated there, too.
     const std::string both =
         "{\"properties\":[{\"property\":\"LOCK-1\",\"verdict\":\"violated\"},"
         "{\"property\":\"LIN-1\",\"verdict\":\"violated\"}]}";
-    CHECK(harness::read_baseline(both, why, {PropertyId::Lin1}).verdict == Verdict::FailsToo);
-    const auto lacks = harness::read_baseline(both, why, {PropertyId::Lin1, PropertyId::Fence1});
+    CHECK(gate::read_baseline(both, why, {PropertyId::Lin1}).verdict == Verdict::FailsToo);
+    const auto lacks = gate::read_baseline(both, why, {PropertyId::Lin1, PropertyId::Fence1});
     CHECK(lacks.verdict == Verdict::FailsOtherwise);
     CHECK(lacks.detail == "it does not violate FENCE-1");
-    CHECK(harness::read_baseline("nonsense", why).verdict == Verdict::CouldNotTell);
-    harness::BaselineQuestion question;
+    CHECK(gate::read_baseline("nonsense", why).verdict == Verdict::CouldNotTell);
+    gate::BaselineQuestion question;
     question.program = "/bin/false-there-is-none";
     question.file = "x";
-    CHECK(harness::ask_baseline(question).verdict == Verdict::CouldNotTell);
+    CHECK(gate::ask_baseline(question).verdict == Verdict::CouldNotTell);
 }
 
 TEST_CASE("gate: each scenario of the catalogue has measured rates") {
@@ -278,18 +278,18 @@ TEST_CASE("gate: each scenario of the catalogue has measured rates") {
         const std::string name(file.name);
         INFO("add to tools/gate/catalogue.rates: lockstep explore " << name
                                                                     << " --seeds 200 --rates F");
-        CHECK(harness::catalogue_rates().find("\n" + name + " ") != std::string_view::npos);
+        CHECK(gate::catalogue_rates().find("\n" + name + " ") != std::string_view::npos);
     }
 }
 
 TEST_CASE("junit: whatever the evidence, the text stays XML") {
-    CHECK(harness::escaped("a<b>&\"\x01\xff\n\xef\xbf\xbf", "\n") ==
+    CHECK(text::escaped("a<b>&\"\x01\xff\n\xef\xbf\xbf", "\n") ==
           "a&lt;b&gt;&amp;&quot;\\x01\\xff\n\\xef\\xbf\\xbf");
     harness::Batch batch = mixed_batch();
     Outcome outcome = held_outcome(9);
     violate(outcome, PropertyId::Lock1, sim::SimTime{1}, "]]></failure><x a=\"\x1b[31m");
     batch.tallies[0].add(outcome);
-    const std::string text = harness::batch_junit(settled(batch));
+    const std::string text = gate::batch_junit(settled(batch));
     CHECK(text.find("</failure><x") == std::string::npos);
     CHECK(text.find('\x1b') == std::string::npos);
     CHECK(text.find("job has two holders, worker-a and worker-b") != std::string::npos);

@@ -32,7 +32,7 @@ constexpr Number same(Number number) {
 }
 static_assert(same(2) == 2);
 
-Texts texts_of(const harness::ProbeWatch& watch) {
+Texts texts_of(const gate::ProbeWatch& watch) {
     Texts texts;
     for (const std::size_t place : watch.reached())
         texts.push_back(harness::declared_probes().at(place).text);
@@ -40,13 +40,13 @@ Texts texts_of(const harness::ProbeWatch& watch) {
 }
 
 /// Returns the report of a gate that passes, and takes it for one of the default scenarios.
-harness::GateReport passed_gate() {
-    harness::GatePlan plan;
+gate::GateReport passed_gate() {
+    gate::GatePlan plan;
     plan.scenarios = {harness::load_scenario("calm", {}).value()};
     plan.repeats = {{"calm", {}}};
     plan.corpus = 1;
     plan.seeds = plan.min_seeds = plan.twice_ppm = 0;
-    auto report = harness::run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {});
+    auto report = gate::run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {});
     report.all.whole_catalogue = true;
     return report;
 }
@@ -59,7 +59,7 @@ TEST_CASE("probes: the list has each probe once, even if it never runs") {
 
 TEST_CASE("probes: a watch notes the true conditions of its own time") {
     same(2);
-    const harness::ProbeWatch watch;
+    const gate::ProbeWatch watch;
     same(1);
     CHECK(texts_of(watch).empty());
     same(2L);
@@ -83,18 +83,18 @@ TEST_CASE("probes: the gate counts each run once, in any worker, and also the ad
 }
 
 TEST_CASE("probes: only a new probe that the default gate misses makes it inconclusive") {
-    harness::GateReport report = passed_gate();
+    gate::GateReport report = passed_gate();
     report.probes = {{"core/a.cpp", 3, "old"}, {"core/a.cpp", 8, "new", 7}};
-    const auto code = [&] { return exit_code(verdict_of(report)); };
+    const auto code = [&] { return exit_code(gate::verdict_of(report)); };
     const auto says = [&](const std::string& text) {
-        return gate_result_text(report, {.paint = {}, .verbose = true}).contains(text);
+        return gate::gate_result_text(report, {.paint = {}, .verbose = true}).contains(text);
     };
-    harness::mark_new_probes(report.probes, {{"core/a.cpp", 7, 8, "new"}});
+    gate::mark_new_probes(report.probes, {{"core/a.cpp", 7, 8, "new"}});
     CHECK(code() == ExitCode::AsExpected);
     CHECK(says("no run reached \"old\" (core/a.cpp:3)"));
     CHECK(says("7 runs reached the new probe \"new\" (core/a.cpp:8)"));
 
-    harness::mark_new_probes(report.probes, {{"core/b.cpp", 3, 3, "never compiled"}});
+    gate::mark_new_probes(report.probes, {{"core/b.cpp", 3, 3, "never compiled"}});
     CHECK(code() == ExitCode::Inconclusive);
     CHECK(says("INCONCLUSIVE  no run reached the new probe \"never compiled\""));
 

@@ -53,13 +53,13 @@ public:
         for (const PropertyId id : violated) violate(outcome, id, {}, "evidence");
         if (violated.size() > 0) report.failures.emplace_back().why = {*violated.begin(), "kind"};
         report.all.tallies[0].add(outcome);
-        count_run(report.run_counts, scenarios_, 0, {}, outcome);
+        gate::count_run(report.run_counts, scenarios_, 0, {}, outcome);
         return *this;
     }
-    Answer verdict() const { return {0, joined(verdict_sentences(report), "\n")}; }
+    Answer verdict() const { return {0, joined(gate::verdict_sentences(report), "\n")}; }
     json counts() const { return json::parse(counts_json(report.all.tallies)); }
 
-    harness::GateReport report{{}, nothing_settled()};
+    gate::GateReport report{{}, nothing_settled()};
 
 private:
     std::vector<scenario::Scenario> scenarios_{harness::load_scenario("calm", {}).value()};
@@ -84,13 +84,13 @@ TEST_CASE("promises: a lease that ends early does not break mutual exclusion und
     CHECK(fenced.at("broken") == 0);
     CHECK(counts.at("promises").at("no_lost_grant").at("result") == "broken");
 
-    const Answer junit{0, gate_junit(gate.report)};
+    const Answer junit{0, gate::gate_junit(gate.report)};
     INFO(junit.out);
     CHECK(
         says(junit, "name=\"mutual exclusion under fencing\">\n      <system-out>held: in 2 runs"));
     CHECK(says(junit, "name=\"no lost grant\">\n      <failure"));
-    gate.report.failures[0].standing = harness::Standing::Known;
-    CHECK_FALSE(says({0, gate_junit(gate.report)}, "<failure"));
+    gate.report.failures[0].standing = gate::Standing::Known;
+    CHECK_FALSE(says({0, gate::gate_junit(gate.report)}, "<failure"));
 }
 
 TEST_CASE("promises: each of its own properties breaks a promise, and no other does") {
@@ -124,8 +124,8 @@ TEST_CASE("promises: only the gate of the catalogue demands that both are put to
     const auto doubts = [](bool whole_catalogue, std::initializer_list<Effect> risks) {
         Gate gate;
         gate.run({}, risks).report.all.whole_catalogue = whole_catalogue;
-        add_minimums_of_promises(gate.report);
-        return joined(harness::verdict_of(gate.report).texts(harness::Status::Inconclusive));
+        gate::add_minimums_of_promises(gate.report);
+        return joined(gate::verdict_of(gate.report).texts(harness::Status::Inconclusive));
     };
     CHECK(doubts(false, {}).empty());
     CHECK(doubts(true, {Effect::RunsWithLateWrite, Effect::RunsWithGrantAtRisk}).empty());
@@ -196,11 +196,11 @@ TEST_CASE("promises: a partition stays one fault when it shrinks") {
     const auto scenario = harness::load_scenario(folder.path() + "/s.toml", {}).value();
     const auto pinned = scenario::pinned(scenario, harness::resolve(scenario, 2));
     REQUIRE(pinned.faults.size() == 2);
-    const std::vector<harness::Candidate> candidates = harness::simpler(pinned);
-    CHECK(std::ranges::any_of(candidates, [](const harness::Candidate& one) {
+    const std::vector<repro::Candidate> candidates = repro::simpler(pinned);
+    CHECK(std::ranges::any_of(candidates, [](const repro::Candidate& one) {
         return one.scenario.faults.size() == 2 && one.scenario.faults[1].duration == seconds(10);
     }));
-    for (const harness::Candidate& one : candidates) {
+    for (const repro::Candidate& one : candidates) {
         INFO(one.what);
         CHECK(sim::count_whole_faults(one.scenario.faults) <= 1);
     }
@@ -235,7 +235,7 @@ TEST_CASE("promises: only a regression whose run has changed is searched, and pr
 
 TEST_CASE("promises: a gate that runs out of time says once which budget would do") {
     Gate gate;
-    harness::GateReport& report = gate.run({}).report;
+    gate::GateReport& report = gate.run({}).report;
     report.corpus_seeds = 2;
     report.budget = report.elapsed = std::chrono::seconds(15);
     // Two parallel processes have each run for the whole budget of 15 s, which makes 30 s. In that
@@ -244,7 +244,7 @@ TEST_CASE("promises: a gate that runs out of time says once which budget would d
     for (const char* name : {"the swarms", "adversary-raft", "adversary-node"})
         report.searches.push_back({name, 200, 1'000, std::chrono::seconds(10)});
     const std::vector<std::string> reasons =
-        harness::verdict_of(report).texts(harness::Status::Undecided);
+        gate::verdict_of(report).texts(harness::Status::Undecided);
     REQUIRE(reasons.size() == 1);
     CHECK(says({0, reasons[0]}, "600 of 3,000 runs"));
     CHECK_FALSE(first_match(reasons[0], "--budget [2-4]m should be enough").empty());

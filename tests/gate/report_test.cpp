@@ -22,8 +22,8 @@ bool holds(const std::string& text, const std::string& part) {
 }
 
 /// One failing run, with texts that would be markup, commands or colours elsewhere.
-harness::GateReport hostile_report() {
-    harness::GateReport report{{}, nothing_settled()};
+gate::GateReport hostile_report() {
+    gate::GateReport report{{}, nothing_settled()};
     report.base = "a|b`c\x1b[31m";
     for (harness::Batch* batch : {&report.corpus, &report.fresh, &report.all}) {
         batch->tallies = {{"one", {}}};
@@ -33,7 +33,7 @@ harness::GateReport hostile_report() {
     violate(outcome, PropertyId::Lock1, sim::SimTime{1}, "x");
     report.corpus.tallies[0].add(outcome);
     report.all.tallies[0].add(outcome);
-    harness::GateFailure failure;
+    gate::GateFailure failure;
     failure.seed = 3;
     failure.of_runs = 1;
     failure.why = {PropertyId::Lock1, "a-b"};
@@ -47,7 +47,7 @@ harness::GateReport hostile_report() {
 }  // namespace
 
 TEST_CASE("gate: no evidence is markup in the summary") {
-    const std::string text = harness::gate_markdown(hostile_report());
+    const std::string text = gate::gate_markdown(hostile_report());
     INFO(text);
     CHECK(holds(text, "&lt;script\\>"));
     CHECK(holds(text, "\\|\\*x\\*\\`"));
@@ -63,7 +63,7 @@ TEST_CASE("gate: no evidence is markup in the summary") {
 }
 
 TEST_CASE("gate: no evidence is a command of the workflow") {
-    const std::string text = harness::gate_annotations(hostile_report());
+    const std::string text = gate::gate_annotations(hostile_report());
     INFO(text);
     CHECK(text.starts_with("::error title=LOCK-1/a-b in one (blocks)::"));
     CHECK_FALSE(holds(text, "\n::warning"));
@@ -72,42 +72,42 @@ TEST_CASE("gate: no evidence is a command of the workflow") {
 }
 
 TEST_CASE("gate: what a run violates beside its reason passes and blocks with it") {
-    harness::GateReport report = hostile_report();
+    gate::GateReport report = hostile_report();
     Outcome outcome = held_outcome(3);
     violate(outcome, PropertyId::Lock1, sim::SimTime{1}, "x");
     violate(outcome, PropertyId::Lin1, sim::SimTime{1}, "x");
     report.all.tallies = {{"one", {}}};
     report.all.tallies[0].add(outcome);
     report.failures[0].also = {PropertyId::Lin1};
-    CHECK(holds(harness::gate_junit(report), "failures=\"2\""));
-    CHECK(holds(harness::gate_result_text(report, {.paint = {}, .verbose = true}),
+    CHECK(holds(gate::gate_junit(report), "failures=\"2\""));
+    CHECK(holds(gate::gate_result_text(report, {.paint = {}, .verbose = true}),
                 "LOCK-1/a-b; also LIN-1\n"));
-    CHECK(holds(harness::gate_markdown(report), "also LIN-1 |"));
-    report.failures[0].standing = harness::Standing::PreExisting;
-    const std::string passes = harness::gate_junit(report);
+    CHECK(holds(gate::gate_markdown(report), "also LIN-1 |"));
+    report.failures[0].standing = gate::Standing::PreExisting;
+    const std::string passes = gate::gate_junit(report);
     INFO(passes);
-    CHECK(exit_code(harness::verdict_of(report)) != harness::ExitCode::Violated);
+    CHECK(exit_code(gate::verdict_of(report)) != harness::ExitCode::Violated);
     CHECK(holds(passes, "failures=\"0\""));
     CHECK(holds(passes, "pre-existing: reported with LOCK-1/a-b, seed 3"));
 }
 
 TEST_CASE("gate: what is known is a run's reason only if there is no other") {
-    using harness::Fingerprint;
+    using repro::Fingerprint;
     const Fingerprint a{PropertyId::Lock1, "a"};
     const Fingerprint b{PropertyId::Lock3, "b"};
     const Fingerprint c{PropertyId::Fence1, "c"};
-    const harness::KnownFailure known_a{a, "l", "o", 20'260'301, 1};
-    const harness::KnownFailure known_b{b, "l", "o", 20'260'301, 1};
-    CHECK_FALSE(harness::reason_of({}, {}));
-    const auto all = harness::reason_of({c, a, b}, {});
+    const gate::KnownFailure known_a{a, "l", "o", 20'260'301, 1};
+    const gate::KnownFailure known_b{b, "l", "o", 20'260'301, 1};
+    CHECK_FALSE(gate::reason_of({}, {}));
+    const auto all = gate::reason_of({c, a, b}, {});
     REQUIRE(all);
     CHECK(all->why == c);
     CHECK(all->also == std::vector<PropertyId>{PropertyId::Lock1, PropertyId::Lock3});
-    const auto second = harness::reason_of({a, b, c}, {known_a});
+    const auto second = gate::reason_of({a, b, c}, {known_a});
     REQUIRE(second);
     CHECK(second->why == b);
     CHECK(second->also == std::vector<PropertyId>{PropertyId::Fence1});
-    const auto none_new = harness::reason_of({b, a}, {known_a, known_b});
+    const auto none_new = gate::reason_of({b, a}, {known_a, known_b});
     REQUIRE(none_new);
     CHECK(none_new->why == b);
     CHECK(none_new->also.empty());
@@ -116,44 +116,44 @@ TEST_CASE("gate: what is known is a run's reason only if there is no other") {
 TEST_CASE("gate: after a signal, failures that were not examined do not block") {
     const harness::StopSignals signals;
     REQUIRE(std::raise(SIGINT) == 0);
-    harness::GatePlan plan;
+    gate::GatePlan plan;
     plan.scenarios = {harness::load_scenario("calm", {}).value()};
     plan.repeats = {{"calm", {}}};
-    harness::GateReport report = hostile_report();
+    gate::GateReport report = hostile_report();
     report.failures.clear();
-    harness::find_reasons(plan, {}, report);
+    gate::find_reasons(plan, {}, report);
     CHECK(report.failures.empty());
     CHECK(report.not_looked_at == 1);
-    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::Undecided);
+    CHECK(exit_code(gate::verdict_of(report)) == harness::ExitCode::Undecided);
 }
 
 TEST_CASE("gate: a violation has its time, a bad end has none") {
-    harness::GateReport report = hostile_report();
+    gate::GateReport report = hostile_report();
     report.failures[0].report.clear();
     report.failures[0].evidence = "so it was";
-    CHECK(holds(harness::gate_result_text(report, {.paint = {}, .verbose = true}),
+    CHECK(holds(gate::gate_result_text(report, {.paint = {}, .verbose = true}),
                 "      at 0.000: so it was\n"));
     report.failures[0].why.property.reset();
-    CHECK(holds(harness::gate_result_text(report, {.paint = {}, .verbose = true}),
-                "      so it was\n"));
+    CHECK(
+        holds(gate::gate_result_text(report, {.paint = {}, .verbose = true}), "      so it was\n"));
 }
 
 TEST_CASE("gate: after it stopped at a failure, no list of unchecked demands hides that failure") {
-    harness::GateReport report = hostile_report();
-    report.minimums.push_back({"one", harness::Feat::Fault, "pause", 5});
-    REQUIRE(exit_code(harness::verdict_of(report)) == harness::ExitCode::Violated);
-    CHECK(holds(harness::gate_result_text(report, {.paint = {}, .verbose = true}), "not checked"));
+    gate::GateReport report = hostile_report();
+    report.minimums.push_back({"one", gate::Feat::Fault, "pause", 5});
+    REQUIRE(exit_code(gate::verdict_of(report)) == harness::ExitCode::Violated);
+    CHECK(holds(gate::gate_result_text(report, {.paint = {}, .verbose = true}), "not checked"));
     report.stopped_at_failure = true;
     CHECK_FALSE(
-        holds(harness::gate_result_text(report, {.paint = {}, .verbose = true}), "not checked"));
+        holds(gate::gate_result_text(report, {.paint = {}, .verbose = true}), "not checked"));
 }
 
 TEST_CASE("gate: lines of the terminal stay within its width") {
-    harness::GateReport report = hostile_report();
+    gate::GateReport report = hostile_report();
     for (int i = 0; i < 20; ++i)
-        report.minimums.push_back({"a-scenario-of-a-long-name", harness::Feat::Fault, "pause", 5});
+        report.minimums.push_back({"a-scenario-of-a-long-name", gate::Feat::Fault, "pause", 5});
     const std::string text =
-        harness::gate_result_text(report, {.paint = {}, .width = 80, .verbose = true});
+        gate::gate_result_text(report, {.paint = {}, .width = 80, .verbose = true});
     INFO(text);
     const auto from = text.find("not checked");
     REQUIRE(from != std::string::npos);
@@ -167,11 +167,11 @@ TEST_CASE("gate: lines of the terminal stay within its width") {
 }
 
 TEST_CASE("gate: known failures and statements that never ran are the first warnings") {
-    harness::GateReport report = hostile_report();
+    gate::GateReport report = hostile_report();
     report.unused_settings.assign(12, "a key does nothing");
-    report.failures[0].standing = harness::Standing::Known;
+    report.failures[0].standing = gate::Standing::Known;
     report.change.changed.emplace().never_ran.emplace_back().file = "core/a.cpp";
-    const std::string text = harness::gate_annotations(report);
+    const std::string text = gate::gate_annotations(report);
     INFO(text);
     CHECK(text.starts_with("::warning title=LOCK-1/a-b in one (known)::"));
     CHECK(text.find("\n::warning file=core/a.cpp,") == text.find('\n'));
@@ -180,17 +180,17 @@ TEST_CASE("gate: known failures and statements that never ran are the first warn
 
 TEST_CASE("gate: the budget is not said to have ended while much of it is left") {
     using namespace std::chrono_literals;
-    harness::GateReport report = hostile_report();
+    gate::GateReport report = hostile_report();
     report.budget = 4min;
     report.elapsed = 124s;
     auto& mixed = report.change.upgrades.emplace();
     mixed.planned = 2'000;
     mixed.out_of_time = true;
-    CHECK(holds(harness::why_it_ended(report), "mixed runs have used up their share"));
+    CHECK(holds(gate::why_it_ended(report), "mixed runs have used up their share"));
     report.fresh.exploration.out_of_time = true;
-    CHECK(holds(harness::why_it_ended(report), "for its failures"));
+    CHECK(holds(gate::why_it_ended(report), "for its failures"));
     report.elapsed = 225s;
-    CHECK(holds(harness::why_it_ended(report), "4 min 00 s cut it short"));
+    CHECK(holds(gate::why_it_ended(report), "4 min 00 s cut it short"));
 }
 
 }  // namespace lockstep::test

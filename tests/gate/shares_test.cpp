@@ -13,15 +13,17 @@ namespace lockstep::test::gate_shares {
 
 TEST_CASE("gate: the summary names the two services that took the most time") {
     using std::chrono::milliseconds;
-    harness::GateReport report{{}, nothing_settled()};
+    gate::GateReport report{{}, nothing_settled()};
     report.service_times = {{"lockstepd", milliseconds(700)}};
-    CHECK(shares_sentence(report).empty());
+    CHECK(gate::shares_sentence(report).empty());
     report.service_times.push_back({"raft", milliseconds(250)});
     report.service_times.push_back({"etcd", milliseconds(50)});
-    CHECK(shares_sentence(report) == "lockstepd 70%, raft 25%, etcd 5% of 1 s of processor time");
+    CHECK(gate::shares_sentence(report) ==
+          "lockstepd 70%, raft 25%, etcd 5% of 1 s of processor time");
     report.service_times.back().time = milliseconds(30);
     report.service_times.push_back({"redis", milliseconds(20)});
-    CHECK(shares_sentence(report) == "lockstepd 70%, raft 25%, others 5% of 1 s of processor time");
+    CHECK(gate::shares_sentence(report) ==
+          "lockstepd 70%, raft 25%, others 5% of 1 s of processor time");
 }
 
 TEST_CASE("gate: the report has the processor time of each service") {

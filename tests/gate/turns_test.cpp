@@ -15,11 +15,11 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST_CASE("gate: the early runs of the swarms get twice the adversary's time") {
-    using harness::Lane;
-    using enum harness::Turns::Work;
-    const harness::Turns::Open open{Optional, Early, Needed};
-    harness::Turns turns(0s);
-    std::array<int, harness::lane_count> taken{};
+    using gate::Lane;
+    using enum gate::Turns::Work;
+    const gate::Turns::Open open{Optional, Early, Needed};
+    gate::Turns turns(0s);
+    std::array<int, gate::lane_count> taken{};
     for (int turn = 0; turn < 130; ++turn) {
         const Lane lane = turns.next(open).value_or(Lane::Fixed);
         turns.took(lane, open, 6s);
@@ -44,9 +44,9 @@ TEST_CASE("gate: the default plan gives the cheap adversaries more runs") {
 }
 
 TEST_CASE("gate: further seeds of a scenario that draws nothing wait for all other work") {
-    using harness::Lane;
-    using enum harness::Turns::Work;
-    harness::Turns turns(0s);
+    using gate::Lane;
+    using enum gate::Turns::Work;
+    gate::Turns turns(0s);
     turns.took(Lane::Swarms, {None, Optional, Last}, 1h);
     CHECK(turns.next({None, Optional, Last}) == Lane::Swarms);
     CHECK(turns.next({None, Optional, Optional}) == Lane::Fixed);

@@ -45,14 +45,14 @@ public:
         if (scenarios_.back().resource.fencing != scenario::Fencing::Fenced)
             outcome.effects.add(harness::Effect::RunsWithoutFencing);
         report_.all.tallies.emplace_back(like, demands).add(outcome);
-        count_run(report_.run_counts, scenarios_, scenarios_.size() - 1, demands, outcome);
+        gate::count_run(report_.run_counts, scenarios_, scenarios_.size() - 1, demands, outcome);
         return *this;
     }
-    Answer verdict() const { return {0, joined(verdict_sentences(report_), "\n")}; }
+    Answer verdict() const { return {0, joined(gate::verdict_sentences(report_), "\n")}; }
 
 private:
     std::vector<scenario::Scenario> scenarios_;
-    harness::GateReport report_{{}, nothing_settled()};
+    gate::GateReport report_{{}, nothing_settled()};
 };
 
 TEST_CASE("verdict: a promise counts only the runs that could have broken it") {
@@ -182,18 +182,19 @@ TEST_CASE("verdict: a failure says if its command names a program that only this
 
 TEST_CASE("verdict: a regression that a signal has kept from running has not failed") {
     const auto files =
-        harness::load_regressions(std::string(places::source_dir) + "/scenarios/regressions");
+        gate::load_regressions(std::string(places::source_dir) + "/scenarios/regressions");
     REQUIRE(files);
     const harness::StopSignals signals;
     REQUIRE(std::raise(SIGINT) == 0);
-    harness::GateReport report{{}, nothing_settled()};
+    gate::GateReport report{{}, nothing_settled()};
     report.interrupted = true;
-    report.regressions = harness::replay_regressions(files.value());
-    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::Undecided);
-    CHECK(says({0, gate_result_text(report, {.paint = {}, .verbose = true})}, "none was replayed"));
+    report.regressions = gate::replay_regressions(files.value());
+    CHECK(exit_code(gate::verdict_of(report)) == harness::ExitCode::Undecided);
+    CHECK(says({0, gate::gate_result_text(report, {.paint = {}, .verbose = true})},
+               "none was replayed"));
     for (const std::string& text :
-         {gate_result_text(report, {.paint = {}, .verbose = true}), gate_markdown(report),
-          gate_annotations(report), gate_junit(report)})
+         {gate::gate_result_text(report, {.paint = {}, .verbose = true}),
+          gate::gate_markdown(report), gate::gate_annotations(report), gate::gate_junit(report)})
         for (const char* wrong : {"FAIL", "no longer", "delete", "--budget"}) {
             INFO(text);
             CHECK_FALSE(says({0, text}, wrong));

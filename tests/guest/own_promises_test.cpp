@@ -35,8 +35,8 @@ std::string fingerprint_with(const std::string& setting) {
     const harness::Outcome outcome = harness::run(post_with(setting), 1);
     REQUIRE(outcome.end == harness::End::Finished);
     REQUIRE(own_report(outcome).verdict == properties::Verdict::Violated);
-    const harness::Fingerprint found = harness::fingerprint_of(outcome, violation_in(outcome));
-    CHECK(harness::parse_fingerprint(to_string(found)) == found);
+    const repro::Fingerprint found = repro::fingerprint_of(outcome, violation_in(outcome));
+    CHECK(repro::parse_fingerprint(to_string(found)) == found);
     return to_string(found);
 }
 
@@ -54,10 +54,10 @@ TEST_CASE("guest: one broken promise hides no other") {
     const scenario::Scenario scenario = post_with("twice = true\nbackwards = true");
     const harness::Outcome outcome = harness::run(scenario, 1, {.keep_log = true});
     for (const char* kind : {"one-holder-v2", "tokens-count-up"}) {
-        const harness::Fingerprint why{properties::PropertyId::Own1, kind};
-        REQUIRE(std::ranges::count(harness::fingerprints(outcome), why) == 1);
-        const harness::Explanation told =
-            harness::explain(outcome, harness::resolve(scenario, 1), *violation_of(outcome, why));
+        const repro::Fingerprint why{properties::PropertyId::Own1, kind};
+        REQUIRE(std::ranges::count(repro::fingerprints(outcome), why) == 1);
+        const repro::Explanation told =
+            repro::explain(outcome, harness::resolve(scenario, 1), *violation_of(outcome, why));
         CHECK_THAT(told.story.back().text, Catch::Contains(kind));
     }
 }
@@ -68,8 +68,8 @@ TEST_CASE("guest: the story of its own promise ends with the objection") {
         harness::run(scenario, 1, {.keep_log = true, .keep_messages = true});
     CHECK(outcome.digest == harness::run(scenario, 1).digest);
     REQUIRE(own_report(outcome).first);
-    const harness::Explanation why =
-        harness::explain(outcome, harness::resolve(scenario, 1), violation_in(outcome));
+    const repro::Explanation why =
+        repro::explain(outcome, harness::resolve(scenario, 1), violation_in(outcome));
     CHECK(why.harm == "n1 notices a breach of the promise one-holder-v2: lock 1 has a holder");
     CHECK(why.looks_like.empty());
     REQUIRE(why.story.size() > 2);

@@ -25,9 +25,9 @@
 namespace lockstep::test::written_repros {
 namespace {
 
-using harness::Fingerprint;
 using harness::Outcome;
-using harness::Repro;
+using repro::Fingerprint;
+using repro::Repro;
 using scenario::Scenario;
 
 Scenario parsed(const std::string& text) {
@@ -71,7 +71,7 @@ Scenario careless(const std::string& service, bool patterns) {
 
 Repro through_a_file(const Repro& repro) {
     const program::Folder folder;
-    auto read = harness::load_repro(folder.write("r.toml", harness::to_toml(repro)));
+    auto read = repro::load_repro(folder.write("r.toml", repro::to_toml(repro)));
     if (!read) FAIL(read.error().message);
     return std::move(read).value();
 }
@@ -79,8 +79,8 @@ Repro through_a_file(const Repro& repro) {
 Repro repro_of(const Scenario& scenario, std::uint64_t seed) {
     Outcome outcome;
     outcome.seed = seed;
-    return harness::make_repro(scenario::pinned(scenario, harness::resolve(scenario, seed)),
-                               outcome, {properties::PropertyId::Fence2, "lost-update"});
+    return repro::make_repro(scenario::pinned(scenario, harness::resolve(scenario, seed)), outcome,
+                             {properties::PropertyId::Fence2, "lost-update"});
 }
 
 void keeps_the_plan(const Scenario& scenario, std::uint64_t seed) {
@@ -95,14 +95,14 @@ void keeps_the_plan(const Scenario& scenario, std::uint64_t seed) {
 }
 
 /// True if the explanation has a step at the fault's start, or names the fault in its cause.
-bool tells(const harness::Explanation& why, const Outcome& outcome, const sim::FaultPlan& plan,
+bool tells(const repro::Explanation& why, const Outcome& outcome, const sim::FaultPlan& plan,
            std::uint32_t fault) {
     if (why.cause.contains(harness::Names(outcome, plan).fault_at(fault, {}))) return true;
     for (const harness::LoggedEvent& logged : outcome.log) {
         const auto* event = std::get_if<sim::WorldEvent>(&logged.what);
         const auto* started = event != nullptr ? std::get_if<sim::FaultStarted>(event) : nullptr;
         if (started == nullptr || started->fault != fault) continue;
-        return std::ranges::any_of(why.story, [&](const harness::ExplainedStep& step) {
+        return std::ranges::any_of(why.story, [&](const repro::ExplainedStep& step) {
             return step.at == logged.at && step.process == logged.process;
         });
     }
@@ -117,9 +117,9 @@ std::pair<std::uint64_t, Fingerprint> failing_seed(const Scenario& scenario) {
                 return f.trigger && f.trigger->on == sim::Trigger::On::Event;
             }))
             continue;
-        auto found = harness::fingerprints(harness::run(scenario, seed));
+        auto found = repro::fingerprints(harness::run(scenario, seed));
         if (found.empty()) continue;
-        harness::add_causes(found, scenario, seed);
+        repro::add_causes(found, scenario, seed);
         return {seed, found.front()};
     }
     FAIL("no seed fails");
@@ -168,21 +168,21 @@ TEST_CASE("written: the shrunk repro of every service replays, and tells each of
         const auto [seed, why] = failing_seed(scenario);
         // With the shortest budget, the repro keeps the faults that the swarm drew.
         for (const int budget : {1, 300}) {
-            harness::ShrinkOptions options;
+            repro::ShrinkOptions options;
             options.budget = std::chrono::milliseconds(budget);
-            const auto told = harness::shrink_and_explain({&scenario, {}, seed, why}, options);
+            const auto told = repro::shrink_and_explain({&scenario, {}, seed, why}, options);
             CHECK(told.facts.doubt == "");
-            const auto again = harness::replay(through_a_file(told.repro));
-            CHECK(again.result == harness::Replay::Result::FailsAgain);
+            const auto again = repro::replay(through_a_file(told.repro));
+            CHECK(again.result == repro::Replay::Result::FailsAgain);
             CHECK(again.same_digest);
             CHECK_FALSE(again.edited);
             const auto& explanation = told.facts.explanation;
             const auto plan = harness::resolve(told.repro.scenario, told.repro.seed).plan;
             for (std::uint32_t i = 0; i < plan.size(); ++i) {
-                INFO(plan[i].label() << "\n" << harness::failure_report(told.facts));
+                INFO(plan[i].label() << "\n" << repro::failure_report(told.facts));
                 CHECK(tells(explanation, told.outcome, plan, i));
             }
-            CHECK(std::ranges::is_sorted(explanation.story, {}, &harness::ExplainedStep::at));
+            CHECK(std::ranges::is_sorted(explanation.story, {}, &repro::ExplainedStep::at));
             CHECK(std::ranges::is_sorted(explanation.chain));
         }
     }
@@ -199,8 +199,8 @@ TEST_CASE("written: a trigger that a user's service may not name does not stop t
     scenario.faults[0].trigger = sim::Trigger{sim::Trigger::On::Event, "recovered", {}, 1};
     scenario.faults[1].trigger = sim::Trigger{sim::Trigger::On::Event, "truncated", {}, 1};
     REQUIRE(harness::check_service(scenario));
-    const auto why = harness::fingerprints(harness::run(scenario, 1)).at(0);
-    const auto shrunk = harness::shrink(scenario, 1, why);
+    const auto why = repro::fingerprints(harness::run(scenario, 1)).at(0);
+    const auto shrunk = repro::shrink(scenario, 1, why);
     CHECK(shrunk.minimal);
     CHECK(shrunk.after.faults == 0);
 }
@@ -208,27 +208,26 @@ TEST_CASE("written: a trigger that a user's service may not name does not stop t
 TEST_CASE("written: a repro that would not replay is not promised") {
     const Scenario scenario = harness::load_scenario("fencing-none", {}).value();
     const Outcome outcome = harness::run(scenario, 1);
-    const Repro good =
-        harness::make_repro(scenario::pinned(scenario, harness::resolve(scenario, 1)), outcome,
-                            harness::fingerprints(outcome).at(0));
+    const Repro good = repro::make_repro(scenario::pinned(scenario, harness::resolve(scenario, 1)),
+                                         outcome, repro::fingerprints(outcome).at(0));
     const auto doubt = [&](auto change) {
         Repro repro = good;
         change(repro);
-        return harness::replay_doubt(repro);
+        return repro::replay_doubt(repro);
     };
     CHECK(doubt([](Repro& r) { r.scenario.story = "the tested code says \x01\xff"; }) == "");
     CHECK(doubt([](Repro& r) { ++r.digest; }).contains("another run"));
     CHECK(doubt([](Repro& r) { r.scenario.faults.clear(); }).contains("does not fail"));
     CHECK(doubt([](Repro& r) { r.scenario.faults[0].aim.name = "n9"; }).contains("cannot be read"));
-    harness::FailureFacts facts;
+    repro::FailureFacts facts;
     facts.keep = "lockstep accept r.toml";
     facts.doubt = "the repro cannot be read";
-    CHECK(harness::failure_report(facts).contains(facts.doubt));
-    CHECK(!harness::failure_report(facts).contains(facts.keep));
+    CHECK(repro::failure_report(facts).contains(facts.doubt));
+    CHECK(!repro::failure_report(facts).contains(facts.keep));
 }
 
 TEST_CASE("written: shrinking says that it removed nothing, and why") {
-    harness::Shrunk shrunk;
+    repro::Shrunk shrunk;
     shrunk.before = shrunk.after = {22, 3, 3, 1, seconds(5)};
     CHECK(shrinking_remark(shrunk) ==
           "not minimal: the time limit was reached before anything was removed");
@@ -238,15 +237,14 @@ TEST_CASE("written: shrinking says that it removed nothing, and why") {
     CHECK(shrinking_remark(shrunk) == "no fault was removed: the failure needs each one");
     shrunk.after.faults = 2;
     CHECK(shrinking_remark(shrunk) == "");
-    const auto calm = harness::shrink(harness::load_scenario("calm", {}).value(), 1,
-                                      {properties::PropertyId::Fence2, "lost-update"});
-    CHECK(
-        harness::reduction_text(calm).contains("nothing was removed: the run did not fail again"));
+    const auto calm = repro::shrink(harness::load_scenario("calm", {}).value(), 1,
+                                    {properties::PropertyId::Fence2, "lost-update"});
+    CHECK(repro::reduction_text(calm).contains("nothing was removed: the run did not fail again"));
 }
 
 TEST_CASE("written: a repro begins with its faults, and still has every setting") {
     const Repro repro = repro_of(harness::load_scenario("fencing-none", {}).value(), 1);
-    const std::string text = harness::to_toml(repro);
+    const std::string text = repro::to_toml(repro);
     INFO(text);
     CHECK(text.find("\n[[fault]]") == text.find("\n["));
     CHECK(text.find("fencing = \"none\"") < text.find("[defaults]"));
@@ -266,8 +264,8 @@ TEST_CASE("written: a repro begins with its faults, and still has every setting"
 TEST_CASE("written: harmless renewals are not among the causes of a lost update") {
     const Scenario scenario = harness::load_scenario("fencing-none", {}).value();
     const Outcome outcome = harness::run(scenario, 1, {.keep_log = true, .keep_messages = true});
-    const auto* violation = violation_of(outcome, harness::fingerprints(outcome).at(0));
-    const auto why = harness::explain(outcome, harness::resolve(scenario, 1), *violation);
+    const auto* violation = violation_of(outcome, repro::fingerprints(outcome).at(0));
+    const auto why = repro::explain(outcome, harness::resolve(scenario, 1), *violation);
     CHECK(why.chain.size() > why.story.size());
     for (const std::size_t place : why.chain)
         if (const auto* message = std::get_if<harness::MessageLine>(&outcome.log[place].what))

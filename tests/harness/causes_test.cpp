@@ -17,7 +17,7 @@
 namespace lockstep::test::causes {
 namespace {
 
-using harness::Feat;
+using gate::Feat;
 
 /// For each cause, the marks and the judged properties that need it. All others need "trouble":
 /// some fault or operation. Each kind of fault is its own cause.
@@ -109,8 +109,8 @@ std::vector<World> worlds() {
 }
 
 /// Each mark, kind of fault, violation and judged property. Without a rate, no odds are computed.
-std::vector<harness::Rate> everything() {
-    std::vector<harness::Rate> rates;
+std::vector<gate::Rate> everything() {
+    std::vector<gate::Rate> rates;
     const auto add = [&](Feat feat, std::string_view name) {
         rates.push_back({"world", feat, std::string(name)});
     };
@@ -123,13 +123,13 @@ std::vector<harness::Rate> everything() {
     return rates;
 }
 
-std::vector<harness::Minimum> minimums_in(const World& world) {
+std::vector<gate::Minimum> minimums_in(const World& world) {
     const scenario::Scenario scenario = scenario_from(world.text);
     harness::Batch batch;
     batch.tallies = {{"world", {}}};
     for (std::uint64_t seed = 1; seed <= 4; ++seed)
         batch.tallies[0].add(harness::run(scenario, seed));
-    return harness::minimums(batch, everything());
+    return gate::minimums(batch, everything());
 }
 
 TEST_CASE("causes: a run without its cause lacks each mark and each minimum") {
@@ -142,8 +142,9 @@ TEST_CASE("causes: a run without its cause lacks each mark and each minimum") {
     std::set<std::string> tried;
     std::set<std::string> found;
     for (const World& world : worlds())
-        for (const harness::Minimum& minimum : minimums_in(world)) {
-            const std::string name = fmt::format("{} {}", to_string(minimum.feat), minimum.name);
+        for (const gate::Minimum& minimum : minimums_in(world)) {
+            const std::string name =
+                fmt::format("{} {}", gate::to_string(minimum.feat), minimum.name);
             if (minimum.found > 0) found.insert(name);
             const std::string cause = cause_of(minimum.feat, minimum.name);
             if (world.causes.contains(cause)) continue;

@@ -51,10 +51,10 @@ TEST_CASE("kinds: a crash is named after its function and file, and not after it
     CHECK_FALSE(harness::is_same_crash(kind_at("apply"), kind_at("apply_all")));
     CHECK_FALSE(harness::is_same_crash("crashed-out", "crashed-out-of-range"));
     CHECK(kind_at("") == "crashed-the-process-that-ran-it-ended-with-signal-segmentation-fault");
-    const harness::Fingerprint anywhere{std::nullopt, kind_at("")};
-    const harness::Fingerprint in_apply{std::nullopt, kind_at("apply")};
-    CHECK(covers(anywhere, in_apply));
-    CHECK_FALSE(covers(in_apply, anywhere));
+    const repro::Fingerprint anywhere{std::nullopt, kind_at("")};
+    const repro::Fingerprint in_apply{std::nullopt, kind_at("apply")};
+    CHECK(repro::covers(anywhere, in_apply));
+    CHECK_FALSE(repro::covers(in_apply, anywhere));
 }
 
 TEST_CASE("kinds: g++ and clang give the function of an assert the same name") {
@@ -89,7 +89,7 @@ TEST_CASE("kinds: a rare violation is kept and shown beside a frequent one") {
     CHECK(varied_failures(tally, 1).size() == 3);
     CHECK(kinds_by_name(tally).front().runs == 299);
     for (const std::string& text :
-         {harness::batch_text(settled(batch), {}), harness::batch_junit(settled(batch))})
+         {harness::batch_text(settled(batch), {}), gate::batch_junit(settled(batch))})
         for (const char* command : {"--seed 250\n", "--seed 270\n"}) CHECK(text.contains(command));
 }
 

@@ -11,11 +11,11 @@ namespace {
 
 /// Each line as "source|time|text", or only its text. A failure is the last line.
 TextLines lines_read(const std::string& bytes, bool with_origin = false) {
-    data::LineSource source(bytes);
-    data::LogLines lines(source);
+    input::LineSource source(bytes);
+    input::LogLines lines(source);
     TextLines out;
-    for (data::LogLine line; lines.next(line);) {
-        const std::string time = line.time ? data::wall_time_text(*line.time).substr(5, 11) : "";
+    for (input::LogLine line; lines.next(line);) {
+        const std::string time = line.time ? input::wall_time_text(*line.time).substr(5, 11) : "";
         out.push_back(with_origin ? fmt::format("{}|{}|{}", line.source, time, line.text)
                                   : std::string(line.text));
     }
@@ -75,11 +75,11 @@ TEST_CASE("input: times without a year go on over New Year and February") {
     std::string log;
     for (const char* day : {"Dec 31", "Jan  1", "Dec 31", "Feb 28", "Mar  1"})
         log += fmt::format("{} 10:00:00 host app[7]: x\n", day);
-    data::LineSource source(log);
-    data::LogLines lines(source);
+    input::LineSource source(log);
+    input::LogLines lines(source);
     std::vector<std::int64_t> days;
-    for (data::LogLine line; lines.next(line);)
-        days.push_back(line.time.value_or(WallTime{}).ns / data::ns_per_s / 86'400 - 1'095);
+    for (input::LogLine line; lines.next(line);)
+        days.push_back(line.time.value_or(WallTime{}).ns / input::ns_per_s / 86'400 - 1'095);
     CHECK(days == std::vector<std::int64_t>{0, 1, 0, 59, 60});
 }
 
@@ -100,21 +100,21 @@ TEST_CASE("input: a line keeps its stray bytes, also inside a wrapper") {
 
 TEST_CASE("input: a file past a limit is refused with the reason") {
     std::string streams;
-    for (std::size_t i = 0; i <= data::limits::partial_lines; ++i)
+    for (std::size_t i = 0; i <= input::limits::partial_lines; ++i)
         streams += fmt::format("app-{} | 2026-03-01T10:00:00Z stdout P x\n", i);
     const std::vector<std::pair<std::string, const char*>> cases{
-        {std::string(data::limits::line + 1, 'x') + "\n", "longer than 16 MiB"},
-        {gzipped(std::string(6 * data::limits::mebibyte, 'x')), "more than 500 times"},
+        {std::string(input::limits::line + 1, 'x') + "\n", "longer than 16 MiB"},
+        {gzipped(std::string(6 * input::limits::mebibyte, 'x')), "more than 500 times"},
         {gzipped("a\nb\n").substr(0, 14), "cut off"},
         {"PK\x03\x04 sheet", "save the sheet as CSV"},
         {streams, "in the middle of a line"}};
     for (const auto& [bytes, reason] : cases) {
         INFO(reason);
-        CHECK(data::after(lines_read(bytes).back(), reason));
+        CHECK(input::after(lines_read(bytes).back(), reason));
     }
-    CHECK(data::after(data::read_document("/dev/zero").error().message, "zero bytes"));
-    CHECK(data::check_json_nesting("\n" + std::string(65, '[')).value_or(Error{}).line == 2);
-    CHECK(!data::check_json_nesting(std::string(64, '[') + R"("\"[[")"));
+    CHECK(input::after(input::read_document("/dev/zero").error().message, "zero bytes"));
+    CHECK(input::check_json_nesting("\n" + std::string(65, '[')).value_or(Error{}).line == 2);
+    CHECK(!input::check_json_nesting(std::string(64, '[') + R"("\"[[")"));
 }
 
 TEST_CASE("input: lists and patterns name each file once") {
@@ -122,8 +122,8 @@ TEST_CASE("input: lists and patterns name each file once") {
     const std::string log = folder.write("gc.log", "");
     const std::string older = folder.write("gc.log.1", "");
     const std::string odd = folder.write("a,b[1]", "");
-    CHECK(data::expand_paths({log + "*", older, odd}) == TextLines{log, older, odd});
-    CHECK(data::expand_paths({log + ",missing"}) == TextLines{log, "missing"});
+    CHECK(input::expand_paths({log + "*", older, odd}) == TextLines{log, older, odd});
+    CHECK(input::expand_paths({log + ",missing"}) == TextLines{log, "missing"});
 }
 
 }  // namespace lockstep::test::file_forms

@@ -64,13 +64,13 @@ bool mentions(const std::string& text, sim::FaultKind kind) {
                                [&](const std::string& word) { return text.contains(word); });
 }
 
-std::string story_of(const harness::Explanation& told) {
+std::string story_of(const repro::Explanation& told) {
     std::string story;
-    for (const harness::ExplainedStep& step : told.story) story += step.text + "\n";
+    for (const repro::ExplainedStep& step : told.story) story += step.text + "\n";
     return story;
 }
 
-bool names(const harness::Explanation& told, const sim::Fault& fault) {
+bool names(const repro::Explanation& told, const sim::Fault& fault) {
     return mentions(story_of(told), fault.kind) && mentions(told.cause, fault.kind);
 }
 
@@ -108,10 +108,9 @@ TEST_CASE("needed-faults: story and cause name each fault that shrinking keeps")
             const auto& lost = lost_update_in(outcome);
             if (!lost) RC_DISCARD("this seed loses no update");
             RC_LOG() << text << "seed " << seed << "\n";
-            const harness::Explanation told =
-                harness::explain_with_faults(scenario, outcome, *lost);
-            const harness::Shrunk shrunk =
-                harness::shrink(scenario, seed, harness::fingerprint_of(outcome, *lost));
+            const repro::Explanation told = repro::explain_with_faults(scenario, outcome, *lost);
+            const repro::Shrunk shrunk =
+                repro::shrink(scenario, seed, repro::fingerprint_of(outcome, *lost));
             RC_ASSERT(!shrunk.scenario.faults.empty());
             RC_LOG() << story_of(told) << told.cause << "\n";
             const auto is_untold = [&](const sim::Fault& fault) { return !names(told, fault); };
@@ -125,8 +124,8 @@ TEST_CASE("needed-faults: story and cause name each fault that shrinking keeps")
                                                         {.keep_log = true, .keep_messages = true});
             const auto& again = lost_update_in(small);
             if (!again) RC_FAIL("the shrunk run loses no update");
-            const harness::Explanation retold =
-                harness::explain_with_faults(shrunk.scenario, small, *again);
+            const repro::Explanation retold =
+                repro::explain_with_faults(shrunk.scenario, small, *again);
             for (const sim::Fault& fault : shrunk.scenario.faults) RC_ASSERT(names(retold, fault));
         },
         cases_of_law(few_or_all(1, 10)));

@@ -47,7 +47,7 @@ rc::Shrinkable<Scenario> shrinkable(Scenario scenario) {
         [scenario] { return scenario; },
         [scenario] {
             std::vector<rc::Shrinkable<Scenario>> simpler;
-            for (auto& candidate : harness::simpler(scenario))
+            for (auto& candidate : repro::simpler(scenario))
                 simpler.push_back(shrinkable(std::move(candidate.scenario)));
             return rc::seq::fromContainer(std::move(simpler));
         });

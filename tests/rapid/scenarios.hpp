@@ -13,7 +13,7 @@
 namespace lockstep::rapid {
 
 /// A scenario of the catalogue's shape with drawn sizes, workload and a swarm of faults. What fails
-/// is shrunk by harness::simpler: the one definition of what is simpler.
+/// is shrunk by repro::simpler: the one definition of what is simpler.
 rc::Gen<scenario::Scenario> scenarios();
 
 /// A scenario as a user writes it: keys such as `fault[1].for`, with their values in TOML.

@@ -22,11 +22,11 @@ void showValue(const Scenario& scenario, std::ostream& out) {
 namespace lockstep::test::shrinking {
 namespace {
 
-using harness::Fingerprint;
+using repro::Fingerprint;
 using scenario::Scenario;
 
 bool fails(const Scenario& scenario, std::uint64_t seed, const Fingerprint& why) {
-    const auto found = harness::fingerprints(harness::run(scenario, seed));
+    const auto found = repro::fingerprints(harness::run(scenario, seed));
     return std::find(found.begin(), found.end(), why) != found.end();
 }
 
@@ -41,7 +41,7 @@ TEST_CASE("shrink: what is simpler is another scenario that can be run, and the 
             // Whichever candidate is taken, there are no more some day.
             for (int taken = 0;; ++taken) {
                 RC_ASSERT(taken < 5'000);
-                const auto candidates = harness::simpler(at);
+                const auto candidates = repro::simpler(at);
                 // A seed can draw what only a repro may have, such as a fault at the very end.
                 const auto check = scenario::check(at) ? scenario::check_pinned : scenario::check;
                 for (const auto& candidate : candidates) {
@@ -64,18 +64,18 @@ TEST_CASE("shrink: the result fails for the same reason, and nothing can be take
         // No service answers so quickly: there is something to shrink.
         scenario.run.slack = milliseconds(1);
         const auto seed = *rc::gen::inRange<std::uint64_t>(1, 1'000);
-        const auto found = harness::fingerprints(harness::run(scenario, seed));
+        const auto found = repro::fingerprints(harness::run(scenario, seed));
         RC_PRE(!found.empty());
         const Fingerprint why = found.front();
-        harness::ShrinkOptions options;
+        repro::ShrinkOptions options;
         options.budget = std::chrono::milliseconds(0);
-        const auto shrunk = harness::shrink(scenario, seed, why, options);
+        const auto shrunk = repro::shrink(scenario, seed, why, options);
         RC_ASSERT(shrunk.minimal);
         RC_ASSERT(fails(shrunk.scenario, shrunk.seed, why));
         RC_ASSERT(shrunk.after.faults <= shrunk.before.faults);
-        for (const auto& candidate : harness::simpler(shrunk.scenario))
+        for (const auto& candidate : repro::simpler(shrunk.scenario))
             if (candidate.removal) RC_ASSERT(!fails(candidate.scenario, shrunk.seed, why));
-        const auto again = harness::shrink(scenario, seed, why, options);
+        const auto again = repro::shrink(scenario, seed, why, options);
         RC_ASSERT(again.scenario == shrunk.scenario);
         RC_ASSERT(again.seed == shrunk.seed);
     };

@@ -21,7 +21,7 @@ std::vector<std::string> words_in(const std::string& line) {
 }
 
 std::string read_as(const std::string& fingerprint) {
-    const auto parsed = harness::parse_fingerprint(fingerprint);
+    const auto parsed = repro::parse_fingerprint(fingerprint);
     return parsed ? to_string(*parsed) : "";
 }
 
@@ -41,7 +41,7 @@ TEST_CASE("released: the fingerprints of each release stand for the same kinds o
 TEST_CASE("released: no kind of violation has been renamed, and none shadows another") {
     const std::string code =
         program::shell(fmt::format("cat '{}'/properties/*/*pp", places::source_dir)).out;
-    std::istringstream table{std::string(harness::former_fingerprints())};
+    std::istringstream table{std::string(repro::former_fingerprints())};
     for (std::string line; std::getline(table, line);) {
         if (line.starts_with('#')) continue;
         INFO(line);
@@ -69,7 +69,7 @@ TEST_CASE("released: rewording a message changes no fingerprint") {
     harness::Outcome outcome = harness::run(harness::load_scenario("fencing-none", {}).value(), 1);
     for (auto& report : outcome.reports)
         if (report.first) report.first->evidence = "quite other words";
-    CHECK(to_string(harness::fingerprints(outcome).at(0)) == "FENCE-2/lost-update");
+    CHECK(to_string(repro::fingerprints(outcome).at(0)) == "FENCE-2/lost-update");
 }
 
 }  // namespace lockstep::test::released

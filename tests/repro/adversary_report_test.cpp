@@ -45,12 +45,12 @@ public:
         note({}, {NoteKind::Objection, "It was last renewed by call 7."});
     }
 
-    harness::Explanation explained(PropertyId id, const char* kind) {
+    repro::Explanation explained(PropertyId id, const char* kind) {
         properties::Violation violation{
             id, {}, 2, "worker-a still holds job with token 3", std::nullopt, kind};
         violation.mentions = {FencingToken(3)};
         log_.outcome().reports = {{.id = id, .first = violation, .needs = {}}};
-        return harness::tell_moves(log_.outcome(), {}, violation);
+        return repro::tell_moves(log_.outcome(), {}, violation);
     }
     harness::Outcome& outcome() { return log_.outcome(); }
 
@@ -60,14 +60,14 @@ private:
     FailureLog log_;
 };
 
-bool has_step(const harness::Explanation& why, const std::string& words) {
+bool has_step(const repro::Explanation& why, const std::string& words) {
     return std::ranges::any_of(why.story,
                                [&](const auto& step) { return step.text.contains(words); });
 }
 
 TEST_CASE("moves: each kind of violation that the adversary can report has its sentence") {
     // A program has the kinds of the checkers that it links.
-    services::add_adversary();
+    adversary::add_adversary();
     CHECK(std::ranges::count_if(properties::all_kinds(), &ViolationKind::is_of_adversary) > 100);
     for (const ViolationKind* kind : properties::all_kinds()) {
         if (!kind->is_of_adversary) continue;
@@ -90,7 +90,7 @@ TEST_CASE("kinds: each has one constant, and a name that fits into a fingerprint
     for (const ViolationKind* kind : properties::all_kinds()) {
         const std::string text = fmt::format("{}/{}", code_of(kind->property), kind->name);
         INFO(text);
-        CHECK(harness::parse_fingerprint(text).has_value());
+        CHECK(repro::parse_fingerprint(text).has_value());
         CHECK(seen.emplace(text, kind->is_of_adversary).second);
     }
 }
@@ -109,7 +109,7 @@ TEST_CASE("moves: a story has few steps, the decisive one, and a cause") {
     for (const auto& step : why.story)
         CHECK(step.decisive == step.text.starts_with("answers call 7"));
     CHECK(has_step(why, "answers call 7"));
-    harness::tell_whole_story(why);
+    repro::tell_whole_story(why);
     CHECK(why.story.size() == run.outcome().log.size() - 1);
     CHECK(why.story.at(1).decisive);
 }
@@ -126,7 +126,7 @@ TEST_CASE("moves: a replaced leader's answer comes with its successor's election
     for (std::uint64_t i = 0; i < 20; ++i)
         log.noted(0, n3, {NoteKind::Fault, "trouble", {}, 10 + i});
     log.noted(0, n1, {NoteKind::Plain, "is asked whether it still leads", {}, 5});
-    const auto why = harness::tell_moves(
+    const auto why = repro::tell_moves(
         log.outcome(), {}, {PropertyId::Quorum1, {}, 0, "n1 confirms", std::nullopt, "any"});
     for (const char* words : {"is killed", "ballot", "second reign"})
         CHECK(has_step(why, words) != has_stepped_down);
@@ -139,7 +139,7 @@ TEST_CASE("moves: no cause is guessed for an unknown kind, or for a crash") {
     CHECK(why.cause.ends_with("Lockstep does not know the cause."));
     run.outcome().end = harness::End::Crashed;
     run.outcome().end_detail = "assertion failed: x";
-    const auto crash = harness::tell_last_moves(run.outcome(), {});
+    const auto crash = repro::tell_last_moves(run.outcome(), {});
     CHECK_THAT(crash.cause, Catch::Contains("assertion failed: x") && Catch::Contains("not know"));
     CHECK(crash.story.back().decisive);
 }
@@ -149,8 +149,8 @@ TEST_CASE("moves: only a minimal repro needs its faults") {
     scenario::Resolved settings;
     const auto faults_of = [&](const char* moves, bool is_minimal) {
         settings.service_settings = {{"moves", moves}};
-        harness::Explanation told;
-        harness::add_faults_of_moves(told, log.outcome(), settings, is_minimal);
+        repro::Explanation told;
+        repro::add_faults_of_moves(told, log.outcome(), settings, is_minimal);
         return told.cause;
     };
     const char* two = "elect n1 all 0; power-loss n1 all 7; late n2 0 0";
@@ -161,13 +161,13 @@ TEST_CASE("moves: only a minimal repro needs its faults") {
 }
 
 TEST_CASE("moves: a report offers no timeline, which would be empty") {
-    harness::FailureFacts facts;
-    harness::tell_where(facts, "repro.toml", 1);
-    CHECK_THAT(harness::failure_report(facts), Catch::Contains("--html"));
-    harness::FailureFacts of_moves;
+    repro::FailureFacts facts;
+    repro::tell_where(facts, "repro.toml", 1);
+    CHECK_THAT(repro::failure_report(facts), Catch::Contains("--html"));
+    repro::FailureFacts of_moves;
     of_moves.explanation = OverdueGrant().explained(PropertyId::Live3, "grant-overdue");
-    harness::tell_where(of_moves, "repro.toml", 1);
-    CHECK_THAT(harness::failure_report(of_moves),
+    repro::tell_where(of_moves, "repro.toml", 1);
+    CHECK_THAT(repro::failure_report(of_moves),
                !Catch::Contains("--html") && Catch::Contains("repro.toml"));
 }
 

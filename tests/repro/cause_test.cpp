@@ -65,15 +65,15 @@ constexpr const char* power_loss =
 struct Found {
     scenario::Scenario scenario;
     std::uint64_t seed = 0;
-    Fingerprint why;  ///< with its cause
+    repro::Fingerprint why;  ///< with its cause
 };
 
 /// Returns the first seed with which two clients rely on the lock at the same time.
 Found two_holders(const scenario::Scenario& scenario) {
     for (std::uint64_t seed = 1; seed <= 50; ++seed)
-        for (Fingerprint why : fingerprints(run(scenario, seed)))
+        for (repro::Fingerprint why : repro::fingerprints(run(scenario, seed)))
             if (why.property == PropertyId::Belief1) {
-                why.cause = CauseFinder(scenario, seed).cause_of(why);
+                why.cause = repro::CauseFinder(scenario, seed).cause_of(why);
                 return {scenario, seed, why};
             }
     FAIL("no seed has two holders");
@@ -85,10 +85,10 @@ Found two_holders(const std::string& faults) {
 }
 
 std::string cause_in(const Outcome& outcome, const scenario::Scenario& scenario) {
-    const auto found = fingerprints(outcome);
+    const auto found = repro::fingerprints(outcome);
     REQUIRE_FALSE(found.empty());
-    const auto cause = CauseFinder(scenario, outcome.seed).cause_of(found.front());
-    return cause ? to_string(*cause) : "";
+    const auto cause = repro::CauseFinder(scenario, outcome.seed).cause_of(found.front());
+    return cause ? repro::to_string(*cause) : "";
 }
 
 std::string cause_of(const std::string& name, const std::vector<std::string>& sets) {
@@ -104,8 +104,8 @@ TEST_CASE("cause: a clock and a restart break the same promise, and are told apa
     CHECK(clock.why.kind == restart.why.kind);
     REQUIRE(clock.why.cause);
     REQUIRE(restart.why.cause);
-    CHECK(to_string(*clock.why.cause) == "server-clock");
-    CHECK(to_string(*restart.why.cause) == "server-restart");
+    CHECK(repro::to_string(*clock.why.cause) == "server-clock");
+    CHECK(repro::to_string(*restart.why.cause) == "server-restart");
 }
 
 TEST_CASE("cause: the mildest fault that is enough counts") {
@@ -119,23 +119,23 @@ TEST_CASE("cause: the mildest fault that is enough counts") {
 
 TEST_CASE("cause: fingerprints have a cause, or stand for all") {
     const std::string text = "LOCK-1/a-b/failover";
-    const auto one = parse_fingerprint(text);
+    const auto one = repro::parse_fingerprint(text);
     REQUIRE(one);
-    CHECK(to_string(*one) == text);
-    CHECK(one->cause == Cause{Cause::Trouble::Failover});
-    const auto any = parse_fingerprint("LOCK-1/a-b");
+    CHECK(repro::to_string(*one) == text);
+    CHECK(one->cause == repro::Cause{repro::Cause::Trouble::Failover});
+    const auto any = repro::parse_fingerprint("LOCK-1/a-b");
     REQUIRE(any);
-    CHECK(covers(*any, *one));
-    CHECK_FALSE(covers(*one, *any));
-    const auto whole = parse_fingerprint("RAFT-3/logs-differ").value();
-    const auto part = parse_fingerprint("RAFT-3/leader-reuses-index").value();
-    CHECK(covers(whole, part));
-    CHECK_FALSE(covers(part, whole));
-    CHECK_FALSE(covers(parse_fingerprint("LOCK-1/a-b/server-clock").value(), *one));
+    CHECK(repro::covers(*any, *one));
+    CHECK_FALSE(repro::covers(*one, *any));
+    const auto whole = repro::parse_fingerprint("RAFT-3/logs-differ").value();
+    const auto part = repro::parse_fingerprint("RAFT-3/leader-reuses-index").value();
+    CHECK(repro::covers(whole, part));
+    CHECK_FALSE(repro::covers(part, whole));
+    CHECK_FALSE(repro::covers(repro::parse_fingerprint("LOCK-1/a-b/server-clock").value(), *one));
     for (const char* bad : {"LOCK-1/a-b/", "LOCK-1/a-b/clock", "LOCK-1/a-b/client-failover",
                             "LOCK-1/a-b/failover/failover", "LOCK-1//failover"}) {
         INFO(bad);
-        CHECK_FALSE(parse_fingerprint(bad));
+        CHECK_FALSE(repro::parse_fingerprint(bad));
     }
 }
 
@@ -146,27 +146,31 @@ TEST_CASE("cause: shrinking keeps the cause", "[long]") {
                        "service_settings.wait_for_replicas=1", "swarm.kinds=crash-power,cut,pause"})
             .value();
     constexpr std::uint64_t seed = 2075;
-    Fingerprint why = fingerprints(run(scenario, seed)).front();
+    repro::Fingerprint why = repro::fingerprints(run(scenario, seed)).front();
     const auto shrunk_to = [&] {
-        const Shrunk shrunk = shrink(scenario, seed, why);
-        return to_string(CauseFinder(shrunk.scenario, shrunk.seed).cause_of(why).value());
+        const repro::Shrunk shrunk = repro::shrink(scenario, seed, why);
+        return repro::to_string(
+            repro::CauseFinder(shrunk.scenario, shrunk.seed).cause_of(why).value());
     };
     // A simpler bug, which needs only a restart, must not take its place.
     CHECK(shrunk_to() == "failover");
-    why.cause = CauseFinder(scenario, seed).cause_of(why);
+    why.cause = repro::CauseFinder(scenario, seed).cause_of(why);
     CHECK(shrunk_to() == "failover");
 }
 
 TEST_CASE("cause: a repro fails again only with its own cause") {
     const Found clock = two_holders(clock_jumps);
-    const auto replayed = [&](const std::optional<Cause>& cause) {
-        Fingerprint why = clock.why;
+    const auto replayed = [&](const std::optional<repro::Cause>& cause) {
+        repro::Fingerprint why = clock.why;
         why.cause = cause;
-        return replay(make_repro(clock.scenario, run(clock.scenario, clock.seed), why)).result;
+        return repro::replay(
+                   repro::make_repro(clock.scenario, run(clock.scenario, clock.seed), why))
+            .result;
     };
-    CHECK(replayed(clock.why.cause) == Replay::Result::FailsAgain);
-    CHECK(replayed(std::nullopt) == Replay::Result::FailsAgain);
-    CHECK(replayed(Cause{Cause::Trouble::Failover}) == Replay::Result::FailsOtherwise);
+    CHECK(replayed(clock.why.cause) == repro::Replay::Result::FailsAgain);
+    CHECK(replayed(std::nullopt) == repro::Replay::Result::FailsAgain);
+    CHECK(replayed(repro::Cause{repro::Cause::Trouble::Failover}) ==
+          repro::Replay::Result::FailsOtherwise);
 }
 
 }  // namespace lockstep::test::cause

@@ -29,7 +29,7 @@ void send_until(FailureLog& log, std::int64_t ms, sim::ProcessId from, sim::Proc
 }
 
 /// The audit objects to an answer of n1 at 60 s.
-harness::Explanation why_objected(FailureLog& log, PropertyId id = PropertyId::Http1) {
+repro::Explanation why_objected(FailureLog& log, PropertyId id = PropertyId::Http1) {
     const std::string note = "breaks the promise serves: it answered 503";
     log.noted(60'000, n1, {world::NoteKind::Breach, note, {}, world::topic_of("serves")});
     return log.why(id, SIZE_MAX, "n1 " + note, "serves", {n1});
@@ -121,10 +121,10 @@ TEST_CASE("background: an unfenced repro can pass after a fix if its run shows a
     Outcome outcome = held_outcome(1);
     violate(outcome, PropertyId::Fence2, {}, "lost");
     const auto why_not = [&](const char* scenario) {
-        harness::Repro repro;
+        repro::Repro repro;
         repro.scenario = harness::load_scenario(scenario, {}).value();
         repro.fingerprint = {PropertyId::Fence2, "lost-update"};
-        return harness::why_it_never_passes(repro, outcome);
+        return repro::why_it_never_passes(repro, outcome);
     };
     CHECK(contains(why_not("lock-delay"), "resource.fencing"));
     for (const char* can_pass : {"calm", "row-without-fencing", "fencing-none"})

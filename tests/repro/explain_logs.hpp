@@ -116,10 +116,10 @@ public:
     }
 
     /// What the last event, or the one that many before it, violates.
-    harness::Explanation why(PropertyId id, std::size_t before = 0,
-                             const std::string& evidence = "it was not so",
-                             const std::string& kind = "",
-                             const properties::Mentions& mentions = {}) {
+    repro::Explanation why(PropertyId id, std::size_t before = 0,
+                           const std::string& evidence = "it was not so",
+                           const std::string& kind = "",
+                           const properties::Mentions& mentions = {}) {
         properties::Violation violation{};
         violation.id = id;
         violation.kind = kind;
@@ -136,7 +136,7 @@ public:
             violation.at = logged.at;
             violation.process = logged.process;
         }
-        return harness::explain(outcome_, settings_, violation);
+        return repro::explain(outcome_, settings_, violation);
     }
 
     /// The last event, as a checker hands it over.
@@ -154,17 +154,17 @@ inline bool contains(const std::string& text, std::string_view part) {
     return text.find(part) != std::string::npos;
 }
 
-inline bool shows_step(const harness::Explanation& why, std::string_view words) {
+inline bool shows_step(const repro::Explanation& why, std::string_view words) {
     return std::ranges::any_of(why.story,
                                [&](const auto& step) { return contains(step.text, words); });
 }
 
-inline bool admits_ignorance(const harness::Explanation& why) {
+inline bool admits_ignorance(const repro::Explanation& why) {
     return why.looks_like.empty() && why.cause.ends_with("does not know the cause.");
 }
 
 /// The step from which on it could not be helped.
-inline std::string decisive_step(const harness::Explanation& explanation) {
+inline std::string decisive_step(const repro::Explanation& explanation) {
     for (const auto& step : explanation.story)
         if (step.decisive) return step.text;
     return "";

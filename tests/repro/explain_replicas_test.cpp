@@ -29,9 +29,9 @@ events::MembersChanged voters(std::initializer_list<sim::ProcessId> servers) {
     return members;
 }
 
-void tells(const harness::Explanation& why, std::initializer_list<const char*> parts) {
+void tells(const repro::Explanation& why, std::initializer_list<const char*> parts) {
     const std::string text =
-        harness::explanation_text(why, FailureLog().outcome().process_names, {}, 10'000);
+        repro::explanation_text(why, FailureLog().outcome().process_names, {}, 10'000);
     for (const char* part : parts) {
         INFO(text << "expected: " << part);
         CHECK(contains(text, part));
@@ -172,7 +172,7 @@ TEST_CASE("explain: the story of a replica's crash reaches back beyond its routi
         store_entry(log, ms, n2, 1);
     }
     log.sent(59, n1, n2, 59).taken(60, n2, n1, 59).outcome().simulated = milliseconds(60);
-    const auto steps = harness::last_steps(log.outcome(), log.settings());
+    const auto steps = repro::last_steps(log.outcome(), log.settings());
     tells(steps, {"voters n1", "up to index 2 by a snapshot", "just after n2 receives from n1"});
     CHECK(steps.story.size() == 4);
 }
@@ -185,7 +185,7 @@ TEST_CASE("explain: a crash names the change of members that is not committed") 
         log.at(1, n2, change)
             .at(2, n2, events::CommitAdvanced{LogIndex(commit), Term(1), 1, false});
         log.sent(3, n1, n2, 1).taken(4, n2, n1, 1).outcome().simulated = milliseconds(4);
-        return harness::last_steps(log.outcome(), log.settings()).cause;
+        return repro::last_steps(log.outcome(), log.settings()).cause;
     };
     CHECK(cause(6).ends_with("Entry 7 changes the members, and n2 had not committed it."));
     CHECK(!cause(7).contains("Entry 7"));
@@ -200,7 +200,7 @@ TEST_CASE("explain: an operator that cannot finish is shown with each server's m
     log.at(6, n1, voters({n2}));  // again, as after a restart
     for (int ms = 10; ms < 50; ++ms) log.at(ms, worker_a, events::OpenSent{});
     log.outcome().end = harness::End::Stuck;
-    const auto steps = harness::last_steps(log.outcome(), log.settings());
+    const auto steps = repro::last_steps(log.outcome(), log.settings());
     tells(steps, {"did not finish", "is elected", "voters n1, n2", "voters n2\n", "remove n1"});
     CHECK(steps.story.size() == 4);
     CHECK(steps.story.at(2).at == sim::SimTime() + milliseconds(4));
@@ -228,7 +228,7 @@ TEST_CASE("explain: a flood of messages is counted") {
     for (int number = 3; number < 8; ++number) log.sent(2'500, n1, n2, number);
     log.outcome().end = harness::End::Stuck;
     log.outcome().is_flooded = true;
-    tells(harness::last_steps(log.outcome(), log.settings()),
+    tells(repro::last_steps(log.outcome(), log.settings()),
           {"6 messages were sent in the last second; 5 of them were", "from n1 to n2"});
 }
 

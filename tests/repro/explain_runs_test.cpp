@@ -15,7 +15,7 @@ namespace {
 
 struct Explained {
     Outcome outcome;
-    harness::Explanation why;
+    repro::Explanation why;
 };
 
 /// The first of a few seeds that violates the property.
@@ -26,7 +26,7 @@ Explained explained(const std::string& name, PropertyId id,
         Outcome outcome = harness::run(scenario, seed, {.keep_log = true, .keep_messages = true});
         const auto first = report_of(outcome, id).first;
         if (!first) continue;
-        auto why = harness::explain(outcome, harness::resolve(scenario, seed), *first);
+        auto why = repro::explain(outcome, harness::resolve(scenario, seed), *first);
         return {std::move(outcome), std::move(why)};
     }
     FAIL("no seed violates it: " << name);
@@ -111,7 +111,7 @@ TEST_CASE("explain: whatever is said to be violated, wherever, is told in order"
         options.until = sim::SimTime{20'000'000'000};
         const Outcome outcome = harness::run(scenario, 1, options);
         const auto settings = harness::resolve(scenario, 1);
-        const harness::Chronicle log(outcome);
+        const repro::Chronicle log(outcome);
         for (const PropertyId id : properties::all_properties())
             for (const std::uint64_t part : first_or_all(2, {0U, 700U, 1U, 400U, 1'000U})) {
                 properties::Violation violation{};
@@ -119,7 +119,7 @@ TEST_CASE("explain: whatever is said to be violated, wherever, is told in order"
                 violation.ordinal = outcome.events * part / 1'000;
                 violation.at = log.time(log.of_ordinal(violation.ordinal));
                 violation.evidence = "worker-a, session 2, job";
-                const auto why = harness::explain(outcome, settings, violation);
+                const auto why = repro::explain(outcome, settings, violation);
                 INFO(name << ": " << properties::code_of(id) << " at event " << violation.ordinal);
                 REQUIRE(!why.story.empty());
                 CHECK(why.story.size() <= 10);
@@ -135,7 +135,7 @@ TEST_CASE("explain: whatever is said to be violated, wherever, is told in order"
 }
 
 TEST_CASE("explain: the report of a failure") {
-    harness::FailureFacts facts;
+    repro::FailureFacts facts;
     facts.scenario = "failover";
     facts.seed = 4'711;
     facts.runs = 5'000;
@@ -149,11 +149,11 @@ TEST_CASE("explain: the report of a failure") {
         {sim::SimTime{21'400'000'000}, sim::ProcessId(1), "answers without a quorum", true, 0},
         {sim::SimTime{32'412'000'000}, sim::ProcessId(), "the\x1b[31mend", false, 1}};
     facts.reduction = "41 faults to 1";
-    facts.baseline = harness::Baseline::Held;
+    facts.baseline = repro::Baseline::Held;
     facts.baseline_name = "main@1c0ffee";
     facts.again = "lockstep replay a.toml";
     facts.keep = "lockstep accept a.toml";
-    CHECK(harness::failure_report(facts) ==
+    CHECK(repro::failure_report(facts) ==
           "FAIL failover seed 4711  BELIEF-1 TruthfulDeadline  1 of 5,000 runs\nworker-a and "
           "worker-b both believe that they hold job\n    21.400  n1        answers without a "
           "quorum  <- decisive\n    32.412  world     the\\x1b[31mend\ncause      It was "
@@ -162,14 +162,14 @@ TEST_CASE("explain: the report of a failure") {
           "a.toml\n");
     auto crashed = facts;
     crashed.ended = "crashed: it broke";
-    crashed.baseline = harness::Baseline::NotAsked;
-    CHECK(harness::failure_report(crashed) ==
+    crashed.baseline = repro::Baseline::NotAsked;
+    CHECK(repro::failure_report(crashed) ==
           "FAIL failover seed 4711  crashed: it broke  1 of 5,000 runs\n"
           "shrunk     41 faults to 1\n"
           "reproduce  lockstep replay a.toml\n"
           "keep       lockstep accept a.toml\n");
     facts.explanation.cause = std::string(40, 'w') + " " + std::string(40, 'w');
-    std::istringstream lines(harness::failure_report(facts, {}, 60));
+    std::istringstream lines(repro::failure_report(facts, {}, 60));
     for (std::string line; std::getline(lines, line);)
         if (!line.starts_with("FAIL")) CHECK(line.size() <= 60);
 }

@@ -159,7 +159,7 @@ TEST_CASE("explain: a violation that an assumption excuses ends with the assumpt
     violation.ordinal = 12;
     violation.at = sim::SimTime{8'003'000'000};
     violation.excused_by = properties::Need{sim::Assumption::ClockRate, sim::ProcessKind::Server};
-    const auto why = harness::explain(log.outcome(), log.settings(), violation);
+    const auto why = repro::explain(log.outcome(), log.settings(), violation);
     CHECK(
         why.looks_like.starts_with("the assumption clock-rate for servers, which LOCK-3 needs, was "
                                    "broken at 1.000 by the fault"));
@@ -200,11 +200,11 @@ TEST_CASE("explain: causes are what came before in a process, and what was heard
     log.at(300, worker_a, events::CloseCalled{of_a});          // 4
     log.at(350, worker_b, events::CloseCalled{of_b});          // 5: beside it
     log.at(400, worker_a, events::SessionOverTold{of_a});
-    const harness::Chronicle chronicle(log.outcome());
-    const harness::Causality causes(chronicle);
+    const repro::Chronicle chronicle(log.outcome());
+    const repro::Causality causes(chronicle);
     CHECK(causes.past_of(6) == std::vector<bool>{true, true, false, true, true, false, true});
     CHECK(causes.message_behind(4) == 1);
-    CHECK(causes.message_behind(6) == harness::nowhere);
+    CHECK(causes.message_behind(6) == repro::nowhere);
 }
 
 TEST_CASE("explain: the end of a hold comes before the next grant, on another server, too") {
@@ -212,10 +212,10 @@ TEST_CASE("explain: the end of a hold comes before the next grant, on another se
     log.begin(n1);
     log.at(800, n1, events::Released{job, of_a, RequestSeq(1), FencingToken(4), LogIndex(6)});
     log.at(900, n2, events::Granted{job, of_b, RequestSeq(1), FencingToken(6)});
-    const harness::Chronicle chronicle(log.outcome());
-    const harness::Causality causes(chronicle);
+    const repro::Chronicle chronicle(log.outcome());
+    const repro::Causality causes(chronicle);
     const std::size_t last = log.outcome().log.size() - 1;
-    CHECK(causes.before(last) == std::vector<harness::Place>{last - 1});
+    CHECK(causes.before(last) == std::vector<repro::Place>{last - 1});
 }
 
 TEST_CASE("explain: a log without the event, or without anything, still gives an explanation") {
@@ -223,13 +223,13 @@ TEST_CASE("explain: a log without the event, or without anything, still gives an
     properties::Violation violation{};
     violation.id = PropertyId::Belief1;
     violation.evidence = "2 clients, worker-a and worker-b";
-    CHECK(harness::explain(log.outcome(), log.settings(), violation).harm == violation.evidence);
+    CHECK(repro::explain(log.outcome(), log.settings(), violation).harm == violation.evidence);
     log.begin(n1);
     for (const PropertyId id : properties::all_properties()) {
         violation.id = id;
         violation.ordinal = 99;
         violation.at = sim::SimTime{600'000'000};
-        const auto why = harness::explain(log.outcome(), log.settings(), violation);
+        const auto why = repro::explain(log.outcome(), log.settings(), violation);
         INFO(properties::code_of(id));
         CHECK(!why.harm.empty());
         CHECK(!why.story.empty());

@@ -13,9 +13,9 @@ events::Appended entry_of(std::uint64_t term) {
     return {seventh, Term(term), term};
 }
 
-void says(const harness::Explanation& why, std::initializer_list<const char*> parts) {
+void says(const repro::Explanation& why, std::initializer_list<const char*> parts) {
     const std::string text =
-        harness::explanation_text(why, FailureLog().outcome().process_names, {}, 10'000);
+        repro::explanation_text(why, FailureLog().outcome().process_names, {}, 10'000);
     for (const char* part : parts) {
         INFO(text << "expected: " << part);
         CHECK(contains(text, part));
@@ -156,16 +156,16 @@ TEST_CASE("explain: kinds of violations about snapshots and disks") {
 
 TEST_CASE("explain: a failed assertion has the last steps, and names only a process that ran") {
     FailureLog log;
-    CHECK(harness::last_steps(log.outcome(), log.settings()).story.empty());
+    CHECK(repro::last_steps(log.outcome(), log.settings()).story.empty());
     log.at(1, n2, events::Truncated{seventh}).sent(2, n1, n2, 1).taken(3, n2, n1, 1);
     log.outcome().simulated = milliseconds(3);
-    says(harness::last_steps(log.outcome(), log.settings()),
+    says(repro::last_steps(log.outcome(), log.settings()),
          {"last steps of n2:", "from index 7 on", "receives from n1: keep-alive"});
     log.outcome().simulated = milliseconds(4);
-    harness::FailureFacts facts;
+    repro::FailureFacts facts;
     facts.ended = "assertion failed";
-    facts.before_end = harness::last_steps(log.outcome(), log.settings());
-    CHECK(contains(harness::failure_report(facts), "last steps:"));
+    facts.before_end = repro::last_steps(log.outcome(), log.settings());
+    CHECK(contains(repro::failure_report(facts), "last steps:"));
 }
 
 }  // namespace lockstep::test::explain::traces

@@ -62,30 +62,30 @@ for = "1s"
     const harness::Outcome outcome = harness::run_isolated(scenario, 1);
     REQUIRE(harness::is_fatal(outcome.end_detail));
     const auto told =
-        harness::shrink_and_explain({&scenario, {}, 1, harness::fingerprints(outcome).front()}, {});
+        repro::shrink_and_explain({&scenario, {}, 1, repro::fingerprints(outcome).front()}, {});
     CHECK(told.facts.ended == outcome.end_detail);
     CHECK(told.shrunk.before.horizon == milliseconds(2'499));
     CHECK(told.shrunk.after.faults == 1);
     CHECK(told.shrunk.after.servers > 1);  // with one server, the process ends in another way
-    CHECK(harness::replay_any_seed(told.repro).result == harness::Replay::Result::FailsAgain);
+    CHECK(repro::replay_any_seed(told.repro).result == repro::Replay::Result::FailsAgain);
 }
 
 TEST_CASE("fatal: a violation stays a violation if other runs end their process") {
     auto scenario = fragile(harness::load_scenario("fencing-none", {}).value());
     const harness::Outcome outcome = harness::run(scenario, 1);
-    const auto found = harness::fingerprints(outcome);
+    const auto found = repro::fingerprints(outcome);
     REQUIRE_FALSE(found.empty());
-    const harness::Shrunk shrunk = harness::shrink(scenario, 1, found.front());
+    const repro::Shrunk shrunk = repro::shrink(scenario, 1, found.front());
     CHECK(shrunk.after.servers > 1);
-    CHECK(harness::failed_at(shrunk.outcome, found.front()).has_value());
+    CHECK(repro::failed_at(shrunk.outcome, found.front()).has_value());
 
     scenario.cluster.servers = 1;
     const harness::Failure failure{1, 0, outcome.end, "", outcome.reports};
-    CHECK(harness::examine({{&scenario, &failure}}, 1).front() == found);
+    CHECK(repro::examine({{&scenario, &failure}}, 1).front() == found);
 }
 
 TEST_CASE("fatal: a repro of another release survives another seed that ends its process") {
-    harness::Repro repro;
+    repro::Repro repro;
     repro.scenario = fragile(scenario_from(R"(
 [cluster]
 servers = 7
@@ -94,22 +94,22 @@ faults_for = "1s"
 budget = "unlimited"
 )"));
     repro.version = "0.1.0";
-    REQUIRE(harness::replay(repro).result == harness::Replay::Result::Held);
+    REQUIRE(repro::replay(repro).result == repro::Replay::Result::Held);
     const harness::Outcome deadly = harness::run_isolated(repro.scenario, deadly_seed);
-    repro.fingerprint = harness::fingerprints(deadly).at(0);
-    const harness::Replay replayed = harness::replay_any_seed(repro);
-    CHECK(replayed.result == harness::Replay::Result::FailsAgain);
+    repro.fingerprint = repro::fingerprints(deadly).at(0);
+    const repro::Replay replayed = repro::replay_any_seed(repro);
+    CHECK(replayed.result == repro::Replay::Result::FailsAgain);
     CHECK(replayed.outcome.seed == deadly_seed);
     CHECK(replayed.others_held == 1);
 
     // In this release, other seeds are tried only if the code has changed the run.
-    repro.version = harness::own_version();
+    repro.version = repro::own_version();
     repro.plan_epoch = scenario::plan_epoch;
-    repro.content = harness::repro_content(repro.scenario);
-    repro.digest = harness::replay(repro).outcome.digest;
-    CHECK(harness::replay_any_seed(repro).other_seeds == 0);
+    repro.content = repro::repro_content(repro.scenario);
+    repro.digest = repro::replay(repro).outcome.digest;
+    CHECK(repro::replay_any_seed(repro).other_seeds == 0);
     ++repro.digest;
-    CHECK(harness::replay_any_seed(repro).result == harness::Replay::Result::FailsAgain);
+    CHECK(repro::replay_any_seed(repro).result == repro::Replay::Result::FailsAgain);
 }
 
 TEST_CASE("fatal: a job that hangs is stopped, and the next job runs") {

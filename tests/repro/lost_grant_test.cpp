@@ -42,10 +42,10 @@ FailureLog& elect_n3(FailureLog& log, std::uint64_t last) {
     return log.at(80, n3, events::BecameLeader{Term(2), LogIndex(last), last});
 }
 
-harness::LostInFailover loss_in(FailureLog& log) {
+repro::LostInFailover loss_in(FailureLog& log) {
     properties::Violation violation{};
     violation.at = log.outcome().log.back().at;
-    return harness::lost_in_failover(log.outcome(), log.settings(), violation);
+    return repro::lost_in_failover(log.outcome(), log.settings(), violation);
 }
 
 TEST_CASE("explain: a lost grant has the same story, whichever property notices it") {
@@ -77,7 +77,7 @@ TEST_CASE("explain: a grant that a restart lost does not blame the vote") {
 }
 
 TEST_CASE("explain: a grant is lost only if the new leader lacks its entry") {
-    using enum harness::LostInFailover;
+    using enum repro::LostInFailover;
     FailureLog kept = grant_and_crash(4);
     CHECK(loss_in(elect_n3(kept, 4)) == NoGrant);
     CHECK_FALSE(shows_step(kept.why(PropertyId::Raft4), "LOST"));

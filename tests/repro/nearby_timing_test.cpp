@@ -12,7 +12,7 @@
 namespace lockstep::test::timings {
 namespace {
 
-using Result = harness::Replay::Result;
+using Result = repro::Replay::Result;
 
 /// The only server sleeps from the second acquire on, so the client waits about as long.
 scenario::Scenario sleeping_server(const std::string& pause) {
@@ -27,25 +27,25 @@ fault = [{ kind = "pause", aim = "n1", when = { event = "acquire-called", nth = 
 }
 
 /// Returns a repro whose pause has become too short for its failure, with any seed.
-harness::Repro faded_repro(const std::string& pause) {
+repro::Repro faded_repro(const std::string& pause) {
     const harness::Outcome failing = harness::run(sleeping_server("5s"), 1);
-    harness::Repro repro =
-        harness::make_repro(sleeping_server(pause), failing, harness::fingerprints(failing).at(0));
+    repro::Repro repro =
+        repro::make_repro(sleeping_server(pause), failing, repro::fingerprints(failing).at(0));
     repro.build = "another";
     return repro;
 }
 
 TEST_CASE("timings: a failure that no seed shows is found at nearby times") {
-    const harness::Repro repro = faded_repro("2700ms");
-    REQUIRE(harness::replay(repro).result == Result::Held);
-    const harness::Replay found = harness::replay_any_seed(repro);
+    const repro::Repro repro = faded_repro("2700ms");
+    REQUIRE(repro::replay(repro).result == Result::Held);
+    const repro::Replay found = repro::replay_any_seed(repro);
     CHECK(found.result == Result::FailsAgain);
     CHECK(found.others_held == found.other_seeds);
     CHECK(found.other_timings > 0);
     REQUIRE(found.retimed);
-    const harness::Repro kept = harness::make_repro(found.retimed.value_or(repro.scenario),
-                                                    found.outcome, repro.fingerprint);
-    CHECK(harness::replay_doubt(kept).empty());
+    const repro::Repro kept =
+        repro::make_repro(found.retimed.value_or(repro.scenario), found.outcome, repro.fingerprint);
+    CHECK(repro::replay_doubt(kept).empty());
 }
 
 TEST_CASE("timings: faults and operations move only a little") {
@@ -61,9 +61,9 @@ operation = [{ kind = "transfer", aim = "n2", at = "4s" }]
     };
     std::uint64_t moved_operations = 0;
     for (std::uint64_t number = 1; number <= 100; ++number) {
-        const scenario::Scenario nearby = harness::nearby_timing(written, number).value_or(written);
+        const scenario::Scenario nearby = repro::nearby_timing(written, number).value_or(written);
         CHECK(nearby != written);
-        CHECK(nearby == harness::nearby_timing(written, number));
+        CHECK(nearby == repro::nearby_timing(written, number));
         CHECK(is_near(nearby.faults.at(0).start, seconds(3)));
         CHECK(is_near(nearby.faults.at(0).duration, seconds(3)));
         CHECK(is_near(nearby.operations.at(0).at, seconds(4)));
@@ -77,7 +77,7 @@ TEST_CASE("timings: the adversary keeps the kinds and the servers of its moves")
     written.service_settings = {{scenario::moves_setting, "elect n2 all 0; kill leader 3 17"}};
     std::uint64_t changed = 0;
     for (std::uint64_t number = 1; number <= 20; ++number) {
-        const auto nearby = harness::nearby_timing(written, number);
+        const auto nearby = repro::nearby_timing(written, number);
         if (!nearby) continue;
         ++changed;
         const std::string moves = nearby->service_settings.begin()->second;

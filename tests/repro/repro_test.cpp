@@ -34,7 +34,7 @@ Outcome with_evidence(properties::PropertyId id, const std::string& evidence) {
 }
 
 std::string kind_of(const std::string& evidence) {
-    return fingerprints(with_evidence(properties::PropertyId::Fence2, evidence)).at(0).kind;
+    return repro::fingerprints(with_evidence(properties::PropertyId::Fence2, evidence)).at(0).kind;
 }
 
 scenario::Scenario unfenced() {
@@ -57,27 +57,27 @@ TEST_CASE("repro: a fingerprint knows parts and operations, not names, numbers a
 }
 
 TEST_CASE("repro: fingerprints read back, and others are none") {
-    const Fingerprint one{properties::PropertyId::Fence2, "client-and-client"};
-    CHECK(parse_fingerprint(to_string(one)) == one);
-    const Fingerprint bad_end{std::nullopt, "stuck"};
-    CHECK(parse_fingerprint(to_string(bad_end)) == bad_end);
-    CHECK_FALSE(parse_fingerprint("FENCE-99/client"));
-    CHECK_FALSE(parse_fingerprint("FENCE-2"));
-    CHECK_FALSE(parse_fingerprint("FENCE-2/Client 3"));
+    const repro::Fingerprint one{properties::PropertyId::Fence2, "client-and-client"};
+    CHECK(repro::parse_fingerprint(repro::to_string(one)) == one);
+    const repro::Fingerprint bad_end{std::nullopt, "stuck"};
+    CHECK(repro::parse_fingerprint(repro::to_string(bad_end)) == bad_end);
+    CHECK_FALSE(repro::parse_fingerprint("FENCE-99/client"));
+    CHECK_FALSE(repro::parse_fingerprint("FENCE-2"));
+    CHECK_FALSE(repro::parse_fingerprint("FENCE-2/Client 3"));
 }
 
 TEST_CASE("repro: what is shrunk fails for the same reason, is minimal, and is always the same") {
     const auto scenario = unfenced();
-    const auto why = fingerprints(run(scenario, 1)).at(0);
-    const Shrunk shrunk = shrink(scenario, 1, why);
+    const auto why = repro::fingerprints(run(scenario, 1)).at(0);
+    const repro::Shrunk shrunk = repro::shrink(scenario, 1, why);
     CHECK(shrunk.minimal);
-    const auto found = fingerprints(run(shrunk.scenario, shrunk.seed));
+    const auto found = repro::fingerprints(run(shrunk.scenario, shrunk.seed));
     CHECK(std::find(found.begin(), found.end(), why) != found.end());
     CHECK(shrunk.after.servers == 1);
     CHECK(shrunk.after.clients == 2);
     CHECK(shrunk.after.faults == 1);
     CHECK(shrunk.after.horizon < shrunk.before.horizon);
-    CHECK(shrink(scenario, 1, why).scenario == shrunk.scenario);
+    CHECK(repro::shrink(scenario, 1, why).scenario == shrunk.scenario);
 }
 
 TEST_CASE("repro: every chain of simpler scenarios ends, and all in it are scenarios") {
@@ -86,7 +86,7 @@ TEST_CASE("repro: every chain of simpler scenarios ends, and all in it are scena
     // Checking each step with all that it can draw takes minutes. The long tests do that, too.
     if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr) at.draws.clear();
     int steps = 0;
-    for (auto next = simpler(at); !next.empty(); next = simpler(at)) {
+    for (auto next = repro::simpler(at); !next.empty(); next = repro::simpler(at)) {
         REQUIRE(++steps < 20'000);
         CHECK_FALSE(next.back().scenario == at);
         CHECK_FALSE(scenario::check(next.back().scenario));
@@ -101,12 +101,12 @@ TEST_CASE("repro: the kept ones hold, or are violated as they foretell") {
         if (file.path().extension() != ".toml") continue;
         INFO(file.path().string());
         ++files;
-        const auto repro = load_repro(file.path().string());
+        const auto repro = repro::load_repro(file.path().string());
         REQUIRE(repro);
-        const Replay again = replay(repro.value());
+        const repro::Replay again = repro::replay(repro.value());
         CHECK_FALSE(again.untrustworthy);
         if (repro.value().scenario.expect.empty()) {
-            CHECK(again.result == Replay::Result::Held);
+            CHECK(again.result == repro::Replay::Result::Held);
             continue;
         }
         const auto demands = demands_of(repro.value().scenario, repro.value().seed);

@@ -20,13 +20,13 @@ namespace {
 using properties::PropertyId;
 using world::NoteKind;
 
-bool tells(const harness::Explanation& why, const std::string& words) {
+bool tells(const repro::Explanation& why, const std::string& words) {
     return std::ranges::any_of(why.story,
                                [&](const auto& step) { return step.text.contains(words); });
 }
 
 TEST_CASE("rules: the adversary's votes and elections carry their facts") {
-    services::add_adversary();
+    adversary::add_adversary();
     const auto scenario = harness::load_scenario("adversary-raft", {"cluster.servers=3"}).value();
     Outcome outcome;
     for (std::uint64_t seed = 1; seed <= 5; ++seed)
@@ -71,9 +71,9 @@ TEST_CASE("rules: an assertion hands over its lock, and the story shows that loc
     for (std::int64_t i = 1; i < 30; ++i) log.at(i * 1'000, n2, events::CommitAdvanced{});
     log.outcome().end = harness::End::Crashed;
     log.outcome().simulated = seconds(29);
-    CHECK_FALSE(tells(harness::tell_last_events(log.outcome(), {}), "hold_max"));
+    CHECK_FALSE(tells(repro::tell_last_events(log.outcome(), {}), "hold_max"));
     log.outcome().of_assertion = {named.lock};
-    const auto why = harness::tell_last_events(log.outcome(), {});
+    const auto why = repro::tell_last_events(log.outcome(), {});
     CHECK(tells(why, "hold_max"));
     CHECK(tells(why, "grants job"));
 }
@@ -91,7 +91,7 @@ TEST_CASE("rules: a stuck call has its last step, and the changes of leader sinc
     properties::Violation violation{
         PropertyId::Live2, sim::SimTime() + seconds(1), 0, "no answer", std::nullopt, "any"};
     violation.mentions = {call};
-    const auto why = harness::tell_moves(log.outcome(), {}, violation);
+    const auto why = repro::tell_moves(log.outcome(), {}, violation);
     for (const char* step : {"makes call 4", "the log applies it", "steps down", "leads term 3"})
         CHECK(tells(why, step));
     CHECK_THAT(why.cause, Catch::Contains("as far as this: at 0.003, the log applies it") &&
@@ -137,11 +137,11 @@ TEST_CASE("rules: a story says who has ended a key in etcd") {
 }
 
 TEST_CASE("rules: only an unfinished shrink prints how it goes on") {
-    harness::FailureFacts facts;
+    repro::FailureFacts facts;
     facts.ended = "crashed";
     facts.go_on = "lockstep shrink repro.toml --for 10m";
     facts.is_unfinished = GENERATE(false, true);
-    CHECK(harness::failure_report(facts).contains(facts.go_on) == facts.is_unfinished);
+    CHECK(repro::failure_report(facts).contains(facts.go_on) == facts.is_unfinished);
 }
 
 }  // namespace

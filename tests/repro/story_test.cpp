@@ -110,7 +110,7 @@ TEST_CASE("story: a holder is paused past its lease and its late write is refuse
     log.at(
         20'905, worker_a,
         events::LossTold{job, SessionId(11), FencingToken(33), events::LossReason::DeadlinePassed});
-    const std::string text = harness::tell_story(log.outcome(), pause_plan());
+    const std::string text = repro::tell_story(log.outcome(), pause_plan());
     CHECK(text == golden("story_refused.txt", text));
 }
 
@@ -121,7 +121,7 @@ TEST_CASE(
     log.at(30'000, n1, sim::Stopping{});
     violate(log.outcome(), PropertyId::Fence2, sim::SimTime{20'903'000'000},
             "worker-a's write overwrote worker-b's update");
-    const std::string text = harness::tell_story(log.outcome(), pause_plan());
+    const std::string text = repro::tell_story(log.outcome(), pause_plan());
     CHECK(text == golden("story_accepted.txt", text));
 }
 
@@ -133,11 +133,11 @@ TEST_CASE("story: verbose tells every event with its fields, and every message")
     log.at(4, worker_a, events::AcquireCalled{job, SessionId(11), RequestSeq(1), Duration::max()});
     log.at(5, worker_a, events::PointReached{0});
     log.at(6, worker_a, sim::ProcessStopped{sim::CrashKind::Power});
-    harness::StoryOptions options;
+    repro::StoryOptions options;
     options.verbose = true;
-    const std::string text = harness::tell_story(log.outcome(), {}, options);
+    const std::string text = repro::tell_story(log.outcome(), {}, options);
     CHECK(text == golden("story_verbose.txt", text));
-    CHECK(harness::tell_story(log.outcome(), {}).find("vote-cast") == std::string::npos);
+    CHECK(repro::tell_story(log.outcome(), {}).find("vote-cast") == std::string::npos);
 }
 
 TEST_CASE("story: what is left out is counted") {
@@ -146,7 +146,7 @@ TEST_CASE("story: what is left out is counted") {
         turn(log, 1'000 + i * 100, worker_a, SessionId(11), 100 + static_cast<std::uint64_t>(i),
              static_cast<std::uint64_t>(i));
     log.at(9'000, n1, events::BecameLeader{Term(2), LogIndex(5), 0});
-    const std::string text = harness::tell_story(log.outcome(), {});
+    const std::string text = repro::tell_story(log.outcome(), {});
     CHECK(text.find("20 grants, 19 releases, 19 writes") != std::string::npos);
     CHECK(text.find("is elected leader, term 2") != std::string::npos);
     CHECK(text.find("renewal") == std::string::npos);
@@ -155,7 +155,7 @@ TEST_CASE("story: what is left out is counted") {
 TEST_CASE("story: a deadline of a session that holds nothing is not told") {
     Log log = pause_log();
     const auto count = [&] {
-        const std::string text = harness::tell_story(log.outcome(), pause_plan());
+        const std::string text = repro::tell_story(log.outcome(), pause_plan());
         std::size_t n = 0;
         for (auto at = text.find("its deadline for"); at != std::string::npos;
              at = text.find("its deadline for", at + 1))
@@ -176,7 +176,7 @@ TEST_CASE("story: an excused violation is told as such") {
     auto& report = report_of(log.outcome(), PropertyId::Belief1);
     report.first->excused_by =
         properties::Need{sim::Assumption::ClockRate, sim::ProcessKind::Client};
-    const std::string text = harness::tell_story(log.outcome(), {});
+    const std::string text = repro::tell_story(log.outcome(), {});
     CHECK(text.find("EXCUSED") != std::string::npos);
     CHECK(text.find("VIOLATED") == std::string::npos);
     CHECK(text.find("BELIEF-1 TruthfulDeadline: both may act") != std::string::npos);

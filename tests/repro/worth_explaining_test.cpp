@@ -16,15 +16,15 @@ using Names = std::vector<std::string>;
 
 /// A name that begins with "then " came only after another failure.
 Names explained_of(const Names& names) {
-    std::vector<harness::Explainable> candidates;
+    std::vector<repro::Explainable> candidates;
     for (const std::string& name : names) {
         const bool follows = name.starts_with("then ");
-        candidates.push_back({harness::parse_fingerprint(name.substr(follows ? 5 : 0))
-                                  .value_or(harness::Fingerprint{}),
-                              !follows});
+        candidates.push_back(
+            {repro::parse_fingerprint(name.substr(follows ? 5 : 0)).value_or(repro::Fingerprint{}),
+             !follows});
     }
     Names explained;
-    for (const std::size_t i : harness::order_of_explaining(candidates, 5))
+    for (const std::size_t i : repro::order_of_explaining(candidates, 5))
         if (explained.size() < 5) explained.push_back(names[i]);
     return explained;
 }
@@ -44,7 +44,7 @@ TEST_CASE("explaining: the earliest violation of safety stands for a run") {
     using enum PropertyId;
     using harness::End;
     const auto leading = [](const std::vector<PropertyId>& in_order, End end) {
-        return harness::leading_name(one_run(in_order, end).tallies[0].failures().at(0));
+        return repro::leading_name(one_run(in_order, end).tallies[0].failures().at(0));
     };
     CHECK(leading({Cost1, Lock1, Raft5}, End::Finished) == "LOCK-1/broke");
     CHECK(leading({Cost1, Lock1}, End::Stuck) == "LOCK-1/broke");

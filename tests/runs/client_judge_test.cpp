@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace lockstep::services::adversary::client_tests {
+namespace lockstep::adversary::client_tests {
 
 TEST_CASE("adversary: a client gives up its cluster only after 30 s of another one's answers") {
     const auto violation = [](Duration waited, bool own_cluster_answers) {
@@ -33,4 +33,4 @@ TEST_CASE("adversary: a client gives up its cluster only after 30 s of another o
     CHECK(violation(seconds(30), true) == "cluster-given-up-early");
 }
 
-}  // namespace lockstep::services::adversary::client_tests
+}  // namespace lockstep::adversary::client_tests

@@ -101,8 +101,8 @@ TEST_CASE("weather: a dead connection is replaced within the promised time") {
 TEST_CASE("scale: the adversary's names collide, and the numbers after their hashes are taken") {
     const std::vector<std::string> sets{"service_settings.colliding_names=true",
                                         "service_settings.long_name=0", "cluster.locks=9"};
-    const auto settings = services::adversary::at_scale(
-        harness::resolve(load_scenario("adversary-node", sets).value(), 1));
+    const auto settings =
+        adversary::at_scale(harness::resolve(load_scenario("adversary-node", sets).value(), 1));
     std::multiset<std::uint32_t> hashes;
     for (const std::string& name : settings.locks)
         hashes.insert(static_cast<std::uint32_t>(hash_bytes(std::as_bytes(std::span(name)))));
@@ -114,8 +114,8 @@ TEST_CASE("scale: the adversary's names collide, and the numbers after their has
 
 TEST_CASE("scale: a name of the greatest length, with letters that need escapes, is a good name") {
     const std::vector<std::string> sets{"service_settings.long_name=1024", "cluster.locks=1"};
-    const auto settings = services::adversary::at_scale(
-        harness::resolve(load_scenario("adversary-node", sets).value(), 1));
+    const auto settings =
+        adversary::at_scale(harness::resolve(load_scenario("adversary-node", sets).value(), 1));
     CHECK(settings.locks.back().size() == 1'024);
     CHECK_THAT(settings.locks.back(), Catch::Contains("+ %"));
     for (const char* scenario : {"adversary-node", "adversary-client"})

@@ -32,9 +32,9 @@ sim::Direction direction_of_drop(const std::string& version, const std::string& 
 }
 
 bool counts_as_edited(const std::string& path) {
-    const auto repro = harness::load_repro(path);
+    const auto repro = repro::load_repro(path);
     if (!repro) FAIL(harness::error_text(repro.error()));
-    return repro.value().content != harness::repro_content(repro.value().scenario);
+    return repro.value().content != repro::repro_content(repro.value().scenario);
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ TEST_CASE("migrations: the version of a repro does not choose its model") {
                                  "'\nrun.faults_for = '20s'\nswarm.kinds = ['pause', 'cut']\n"
                                  "workload.served_within = '90s'";
         CHECK((harness::run(repro_of("0.1.0", text), 1).digest ==
-               harness::run(repro_of(harness::own_version(), text), 1).digest));
+               harness::run(repro_of(repro::own_version(), text), 1).digest));
     }
 }
 
@@ -99,7 +99,7 @@ TEST_CASE("migrations: a stored repro counts as edited only if a value has chang
                              "repro/files/redis-deposed-leader-0.8.0.toml"}) {
         INFO(name);
         CHECK_FALSE(counts_as_edited(tests + name));
-        folder.write("again.toml", to_toml(harness::load_repro(tests + name).value()));
+        folder.write("again.toml", repro::to_toml(repro::load_repro(tests + name).value()));
         CHECK_FALSE(counts_as_edited(folder.path() + "/again.toml"));
         folder.write("other.toml",
                      program::shell("sed 's/slack = \"1s/slack = \"2s/' " + tests + name).out);

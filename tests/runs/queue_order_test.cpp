@@ -11,11 +11,11 @@ namespace {
 /// Each letter is a waiter. Returns the evidence and the facts, or "" if the order is kept.
 std::string objection(const std::string& before, const std::string& after, char served = 0) {
     try {
-        services::adversary::check_queue_order("job", std::vector(before.begin(), before.end()),
-                                               std::vector(after.begin(), after.end()),
-                                               served == 0 ? nullptr : &served,
-                                               [](char name) { return std::string(1, name); });
-    } catch (const services::adversary::Broken& broken) {
+        adversary::check_queue_order("job", std::vector(before.begin(), before.end()),
+                                     std::vector(after.begin(), after.end()),
+                                     served == 0 ? nullptr : &served,
+                                     [](char name) { return std::string(1, name); });
+    } catch (const adversary::Broken& broken) {
         return std::string(broken.what()) + ". " + broken.clue.facts;
     }
     return "";

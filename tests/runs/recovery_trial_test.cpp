@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string>
 
-namespace lockstep::services::adversary::recovery_tests {
+namespace lockstep::adversary::recovery_tests {
 
 using File = std::span<const std::byte>;
 
@@ -59,4 +59,4 @@ TEST_CASE("adversary: recovery must ask whose log it reads") {
           }) == "foreign-log-used");
 }
 
-}  // namespace lockstep::services::adversary::recovery_tests
+}  // namespace lockstep::adversary::recovery_tests

@@ -16,19 +16,19 @@ TEST_CASE(
     const bool is_for_gate = GENERATE(true, false);
     const std::string folder = std::string(places::source_dir) +
                                (is_for_gate ? "/scenarios/regressions" : "/tests/runs/regressions");
-    const auto files = harness::load_regressions(folder);
+    const auto files = gate::load_regressions(folder);
     REQUIRE(files);
     REQUIRE(!files.value().empty());
     for (const auto& [path, repro] : files.value()) {
         INFO(path);
         CHECK(!repro.scenario.story.empty());
         CHECK((!is_for_gate || repro.scenario.service == "raft"));
-        const auto replayed = harness::replay(repro);
-        const bool is_expected = harness::is_intended(repro);
+        const auto replayed = repro::replay(repro);
+        const bool is_expected = repro::is_intended(repro);
         CHECK(replayed.result ==
-              (is_expected ? harness::Replay::Result::FailsAgain : harness::Replay::Result::Held));
+              (is_expected ? repro::Replay::Result::FailsAgain : repro::Replay::Result::Held));
         // Whoever built the program: a difference is one of behaviour, and is accepted anew.
-        CHECK((harness::of_another_release(repro) || replayed.same_digest));
+        CHECK((repro::of_another_release(repro) || replayed.same_digest));
         CHECK_FALSE(replayed.edited);
     }
 }

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::adversary::claim_tests {
+namespace lockstep::adversary::claim_tests {
 namespace {
 
 using properties::Design;
@@ -81,4 +81,4 @@ TEST_CASE("adversary: entries, commits and snapshots are judged when they are se
     CHECK(snapshot(LogIndex(1)) == "sends-uncommitted");
 }
 
-}  // namespace lockstep::services::adversary::claim_tests
+}  // namespace lockstep::adversary::claim_tests

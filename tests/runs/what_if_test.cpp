@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::adversary::what_if_tests {
+namespace lockstep::adversary::what_if_tests {
 namespace {
 
 /// Says whatever the test puts into `news`, and sends nothing.
@@ -157,4 +157,4 @@ TEST_CASE("what-if: futures do not change the run") {
     CHECK(runs_with_futures * 2 > seeds);
 }
 
-}  // namespace lockstep::services::adversary::what_if_tests
+}  // namespace lockstep::adversary::what_if_tests

@@ -191,13 +191,13 @@ TEST_CASE("scenario: a repro with drawn operations and shards gives the same run
     const std::uint64_t seed = GENERATE(1U, 2U, 3U);
     const harness::Outcome outcome = harness::run(s, seed);
     const Scenario pinned = scenario::pinned(s, scenario::resolve(s, seed));
-    const harness::Repro repro = harness::make_repro(pinned, outcome, {{}, "stuck"});
-    Scenario read = scenario_from(harness::to_toml(repro));
+    const repro::Repro repro = repro::make_repro(pinned, outcome, {{}, "stuck"});
+    Scenario read = scenario_from(repro::to_toml(repro));
     REQUIRE_FALSE(read.operations.empty());
     CHECK(harness::run(read, seed).digest == outcome.digest);
-    CHECK(harness::repro_content(read) == repro.content);
+    CHECK(repro::repro_content(read) == repro.content);
     read.operations.back().overlaps = !read.operations.back().overlaps;
-    CHECK(harness::repro_content(read) != repro.content);
+    CHECK(repro::repro_content(read) != repro.content);
 }
 
 TEST_CASE("scenario: three groups on three servers come to have three different leaders") {
@@ -304,12 +304,12 @@ TEST_CASE(
     s.operations = {{.kind = OperationKind::Add},
                     {.kind = OperationKind::Transfer, .aim = "follower", .group = 1},
                     {.kind = OperationKind::Replace, .aim = "n1", .at = seconds(1)}};
-    const harness::Fingerprint why = harness::fingerprints(harness::run(s, 1)).at(0);
-    const harness::Shrunk shrunk = harness::shrink(s, 1, why, {.budget = std::chrono::seconds(0)});
+    const repro::Fingerprint why = repro::fingerprints(harness::run(s, 1)).at(0);
+    const repro::Shrunk shrunk = repro::shrink(s, 1, why, {.budget = std::chrono::seconds(0)});
     CHECK(shrunk.scenario.operations.empty());
     CHECK(shrunk.scenario.cluster.shards == 1);
     CHECK(scenario::server_names(shrunk.scenario).size() == 1);
-    CHECK(std::ranges::count(harness::fingerprints(shrunk.outcome), why) == 1);
+    CHECK(std::ranges::count(repro::fingerprints(shrunk.outcome), why) == 1);
 }
 
 }  // namespace lockstep::test::operations

@@ -20,7 +20,7 @@
 namespace lockstep::test::etcd_comparison {
 namespace {
 
-namespace model = services::etcd_model;
+namespace model = models::etcd_model;
 using Kind = etcd::Request::Kind;
 
 constexpr Duration election_timeout = seconds(1);  // etcd's default

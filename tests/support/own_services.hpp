@@ -9,7 +9,7 @@ namespace lockstep::test {
 /// Adds the services that only the program `lockstep` has.
 inline void add_own_services() {
     harness::add_built_in(services::lockstepd_entry());
-    services::add_adversary();
+    adversary::add_adversary();
 }
 
 }  // namespace lockstep::test

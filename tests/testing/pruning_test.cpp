@@ -190,7 +190,7 @@ std::string text_of(const std::any& value) {
     return text;
 }
 
-std::string end_of(own::IdealWorld& world) {
+std::string end_of(tools::testing::IdealWorld& world) {
     if (world.has_failed()) return "fails: " + world.objections().front().kind;
     std::string text = "ends: " + text_of(world.store.key_named("key").value);
     for (const std::string& effect : world.store.effects()) text += " " + effect;
@@ -200,7 +200,7 @@ std::string end_of(own::IdealWorld& world) {
 }
 
 /// Returns all final states, objections and results of turns, unless that takes too many runs.
-std::optional<Outcomes> outcomes_of(const Program& program, own::Pruning how,
+std::optional<Outcomes> outcomes_of(const Program& program, tools::testing::Pruning how,
                                     std::uint64_t most_runs) {
     Outcomes outcomes;
     Test test;
@@ -210,12 +210,13 @@ std::optional<Outcomes> outcomes_of(const Program& program, own::Pruning how,
             if (!me.stopping() && !program.is_judged)
                 outcomes.insert("learns: " + std::to_string(knowledge));
         });
-    own::Ground ground{*own::Plan::of(test)};
+    tools::testing::Ground ground{*tools::testing::Plan::of(test)};
     if (!program.is_judged)
-        ground.wanted = own::only(own::Rule::Own) | own::only(own::Rule::Deadlock);
-    own::Runner runner(ground);
-    own::AllOrders orders(ground,
-                          {program.turns, 100, program.faults, 4, milliseconds(250), false, how});
+        ground.wanted = tools::testing::only(tools::testing::Rule::Own) |
+                        tools::testing::only(tools::testing::Rule::Deadlock);
+    tools::testing::Runner runner(ground);
+    tools::testing::AllOrders orders(
+        ground, {program.turns, 100, program.faults, 4, milliseconds(250), false, how});
     for (bool more = true; more; more = orders.advance()) {
         if (most_runs-- == 0) return std::nullopt;
         const auto world = runner.run(orders);
@@ -236,13 +237,13 @@ Comparison compare(std::uint64_t programs, std::uint64_t most_runs) {
     Comparison result;
     for (std::uint64_t seed = 1; seed <= programs; ++seed) {
         const Program program = program_of(seed);
-        const auto all = outcomes_of(program, own::Pruning::None, most_runs);
+        const auto all = outcomes_of(program, tools::testing::Pruning::None, most_runs);
         if (!all) continue;
         ++result.compared;
         result.with_tasks += std::ranges::count(program.workers[0], Step::Spawn) > 0 ? 1 : 0;
-        if (outcomes_of(program, own::Pruning::Sound, most_runs) != all)
+        if (outcomes_of(program, tools::testing::Pruning::Sound, most_runs) != all)
             result.differing.push_back(seed);
-        if (outcomes_of(program, own::Pruning::PlantedBug, most_runs) != all)
+        if (outcomes_of(program, tools::testing::Pruning::PlantedBug, most_runs) != all)
             ++result.planted_found;
     }
     return result;

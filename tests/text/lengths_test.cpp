@@ -5,7 +5,7 @@
 
 namespace lockstep::test {
 
-using harness::read_length;
+using text::read_length;
 
 TEST_CASE("text: lengths of time are read as users type them") {
     const std::pair<const char*, Duration> lengths[] = {
@@ -37,9 +37,9 @@ TEST_CASE("text: lengths of time are read as users type them") {
 TEST_CASE("text: each length of time that is printed can be read") {
     for (const Duration length :
          {nanoseconds(7), microseconds(1'500), milliseconds(-250), seconds(4'046)})
-        CHECK((read_length(harness::span_text(length)) == length));
+        CHECK((read_length(text::span_text(length)) == length));
     for (const Duration length : {seconds(17), seconds(245), seconds(11'520), seconds(262'800)})
-        CHECK((read_length(harness::long_span_text(length)) == length));
+        CHECK((read_length(text::long_span_text(length)) == length));
 }
 
 }  // namespace lockstep::test

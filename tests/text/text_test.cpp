@@ -6,26 +6,26 @@
 
 namespace lockstep::test {
 
-using harness::Paint;
-using harness::Table;
-using harness::Tone;
+using text::Paint;
+using text::Table;
+using text::Tone;
 
 TEST_CASE("text: numbers and spans as people write them") {
-    CHECK(harness::grouped(0) == "0");
-    CHECK(harness::grouped(999) == "999");
-    CHECK(harness::grouped(1'000) == "1,000");
-    CHECK(harness::grouped(1'234'567) == "1,234,567");
-    CHECK(harness::seconds_text(5'900'999'999) == "5.900");
-    CHECK(harness::seconds_text(0) == "0.000");
-    CHECK(harness::span_text(seconds(12)) == "12 s");
-    CHECK(harness::span_text(milliseconds(3'500)) == "3.5 s");
-    CHECK(harness::span_text(milliseconds(-250)) == "-250 ms");
-    CHECK(harness::span_text(microseconds(40)) == "40 us");
-    CHECK(harness::span_text(nanoseconds(7)) == "7 ns");
-    CHECK(harness::long_span_text(seconds(17)) == "17 s");
-    CHECK(harness::long_span_text(seconds(245)) == "4 min 05 s");
-    CHECK(harness::long_span_text(seconds(3 * 3'600 + 12 * 60)) == "3 h 12 min");
-    CHECK(harness::long_span_text(seconds(50 * 3'600)) == "2 days 02 h");
+    CHECK(text::grouped(0) == "0");
+    CHECK(text::grouped(999) == "999");
+    CHECK(text::grouped(1'000) == "1,000");
+    CHECK(text::grouped(1'234'567) == "1,234,567");
+    CHECK(text::seconds_text(5'900'999'999) == "5.900");
+    CHECK(text::seconds_text(0) == "0.000");
+    CHECK(text::span_text(seconds(12)) == "12 s");
+    CHECK(text::span_text(milliseconds(3'500)) == "3.5 s");
+    CHECK(text::span_text(milliseconds(-250)) == "-250 ms");
+    CHECK(text::span_text(microseconds(40)) == "40 us");
+    CHECK(text::span_text(nanoseconds(7)) == "7 ns");
+    CHECK(text::long_span_text(seconds(17)) == "17 s");
+    CHECK(text::long_span_text(seconds(245)) == "4 min 05 s");
+    CHECK(text::long_span_text(seconds(3 * 3'600 + 12 * 60)) == "3 h 12 min");
+    CHECK(text::long_span_text(seconds(50 * 3'600)) == "2 days 02 h");
 }
 
 TEST_CASE("text: Base64 gives the examples of RFC 4648, and refuses other characters") {
@@ -59,11 +59,11 @@ TEST_CASE("text: columns are as wide as they need to be, whatever the colour") {
 }
 
 TEST_CASE("text: what is broken at a width is indented, and a long word stays whole") {
-    CHECK(harness::wrapped("one two three four five six", 4, 24) ==
+    CHECK(text::wrapped("one two three four five six", 4, 24) ==
           "one two three four\n    five six");
-    CHECK(harness::wrapped("one two three", 4, 0) == "one two three");
+    CHECK(text::wrapped("one two three", 4, 0) == "one two three");
     const std::string word(40, 'x');
-    CHECK(harness::wrapped(word + " and " + word, 2, 30) == word + "\n  and\n  " + word);
+    CHECK(text::wrapped(word + " and " + word, 2, 30) == word + "\n  and\n  " + word);
 }
 
 TEST_CASE("text: notes stand under their row, and widen no column") {
@@ -89,13 +89,13 @@ TEST_CASE("text: within a width, the last column and notes are broken at spaces"
 }
 
 TEST_CASE("text: what comes from elsewhere does nothing to a terminal") {
-    CHECK(harness::printable("plain, gr\u00fcn \u6f22 \U0001f512") ==
+    CHECK(text::printable("plain, gr\u00fcn \u6f22 \U0001f512") ==
           "plain, gr\u00fcn \u6f22 \U0001f512");
-    CHECK(harness::printable("a\x1b[31mb\n\t\x7f") == "a\\x1b[31mb\\x0a\\x09\\x7f");
-    CHECK(harness::printable("\xff\xc3") == "\\xff\\xc3");  // not UTF-8, cut off
-    CHECK(harness::printable("\xc2\x9b"
-                             "31m") == "\\xc2\\x9b31m");  // the other escape
-    CHECK(harness::printable("\xc0\xaf\xed\xa0\x80") == "\\xc0\\xaf\\xed\\xa0\\x80");
+    CHECK(text::printable("a\x1b[31mb\n\t\x7f") == "a\\x1b[31mb\\x0a\\x09\\x7f");
+    CHECK(text::printable("\xff\xc3") == "\\xff\\xc3");  // not UTF-8, cut off
+    CHECK(text::printable("\xc2\x9b"
+                          "31m") == "\\xc2\\x9b31m");  // the other escape
+    CHECK(text::printable("\xc0\xaf\xed\xa0\x80") == "\\xc0\\xaf\\xed\\xa0\\x80");
 }
 
 }  // namespace lockstep::test

@@ -24,8 +24,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::services {
-namespace adversary {
+namespace lockstep::adversary {
 namespace {
 
 /// Of the simulated world, the adversary uses only the time and the names of the processes.
@@ -233,14 +232,12 @@ world::ServiceFace adversary_face() {
 }
 
 }  // namespace
-}  // namespace adversary
 
 void add_adversary() {
     static constexpr harness::EngineKind engine{
-        .make = adversary::make_adversary, .has_fault_plan = false, .has_workers = false};
-    harness::add_built_in({adversary::service_name, nullptr, adversary::adversary_face(),
-                           std::make_unique<adversary::AdversaryRules>()},
-                          &engine);
+        .make = make_adversary, .has_fault_plan = false, .has_workers = false};
+    harness::add_built_in(
+        {service_name, nullptr, adversary_face(), std::make_unique<AdversaryRules>()}, &engine);
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::adversary

@@ -14,12 +14,12 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary::kinds {
-const Promise news_after_release{Audit1, "news-after-release", harms::confused,
+namespace lockstep::adversary::kinds {
+const Promise news_after_release{Audit1, "news-after-release", lockstep::kinds::harms::confused,
                                  "a client that keeps a request which its application has ended"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 using holder::Setback;
 using MoveKind = scenario::Move::Kind;
@@ -368,4 +368,4 @@ std::unique_ptr<Application> make_observer(Stage& stage, ClientJudge& judge, std
     return std::make_unique<Observer>(stage, judge, caller);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

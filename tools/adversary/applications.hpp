@@ -11,7 +11,7 @@
 #include <memory>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// A process that drives one state machine of core/holder as serve/ does, with the same terms. It
 /// tells the ClientJudge what the machine tells it.
@@ -72,4 +72,4 @@ std::unique_ptr<Application> make_job(Stage& stage, ClientJudge& judge, std::siz
 /// Calls of lockstep::Client::observe.
 std::unique_ptr<Application> make_observer(Stage& stage, ClientJudge& judge, std::size_t caller);
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// One value for index zero of a log, and one for each index from the log's first on. The first
 /// index may be huge, as after a restore. The indices before it share the value of zero.
@@ -30,4 +30,4 @@ private:
     std::vector<Value> values_;
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

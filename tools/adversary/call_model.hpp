@@ -9,20 +9,20 @@
 #include <span>
 #include <vector>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 inline const Promise ended_by_other_request{
-    Lock6, "ended-by-other-request", harms::as_evidence,
+    Lock6, "ended-by-other-request", lockstep::kinds::harms::as_evidence,
     "a request or timer that ends a grant for which it was not meant"};
 inline const Promise grant_carries_its_value{
-    Http1, "grant-carries-its-value", harms::misled,
+    Http1, "grant-carries-its-value", lockstep::kinds::harms::misled,
     "a value, holder or lease that is lost or mixed up between an acquire and its "
     "grant"};
 inline const Promise minimum_time_cut{
-    Lock3, "minimum-time-cut", harms::as_evidence,
+    Lock3, "minimum-time-cut", lockstep::kinds::harms::as_evidence,
     "a minimum time that an entry, a request or the leader's timer cuts short"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// The reference model of one lock: the calls alone say who may join its queue, who may leave it,
 /// who is next, and which value and minimum time a grant has. The committed log only chooses among
@@ -86,4 +86,4 @@ private:
     std::vector<const HttpCall*> granted_;  ///< in the order of the lock's grants
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

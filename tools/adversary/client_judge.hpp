@@ -13,16 +13,16 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 inline const Promise wait_too_short{
-    Time4, "wait-too-short", harms::as_evidence,
+    Time4, "wait-too-short", lockstep::kinds::harms::as_evidence,
     "a wait that is ended before the time that its caller has asked for"};
 inline const Promise free_lock_refused{
-    Grant2, "free-lock-refused", harms::as_evidence,
+    Grant2, "free-lock-refused", lockstep::kinds::harms::as_evidence,
     "a refusal that does not come from the state of this lock during the call"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 inline constexpr world::Setting<std::uint64_t> renewals_in_lease{
     "renewals_in_lease", 3, "in the layer client, a holder renews so often within one lease", 3,
@@ -155,4 +155,4 @@ private:
     std::vector<Claim*> kept_;  ///< those that are over, and whose minimum time may last
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -12,16 +12,16 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
-const Promise hangs_up_twice{Audit1, "hangs-up-twice", harms::confused,
+namespace lockstep::adversary::kinds {
+const Promise hangs_up_twice{Audit1, "hangs-up-twice", lockstep::kinds::harms::confused,
                              "a client that still counts a finished call as open"};
-const Promise unknown_address{Audit1, "unknown-address", harms::confused,
+const Promise unknown_address{Audit1, "unknown-address", lockstep::kinds::harms::confused,
                               "a client that misreads the list of members"};
-const Promise no_pause{Cost5, "no-pause", harms::load,
+const Promise no_pause{Cost5, "no-pause", lockstep::kinds::harms::load,
                        "a client that repeats its calls without a pause"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 /// A client with six requests and five servers that all fail makes a third of these in a second.
@@ -541,4 +541,4 @@ std::unique_ptr<Cluster> make_clients(Stage& stage) {
     return std::make_unique<Clients>(stage);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

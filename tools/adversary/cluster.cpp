@@ -12,12 +12,12 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
-const Promise never_quiet{Cost4, "never-quiet", harms::load,
+namespace lockstep::adversary::kinds {
+const Promise never_quiet{Cost4, "never-quiet", lockstep::kinds::harms::load,
                           "servers that answer each other's messages without end"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 constexpr std::size_t most_flying = 80;  ///< beyond these, the oldest messages are lost
@@ -106,8 +106,8 @@ bool Cluster::has_lowered_limit(const Host& host) const {
 }
 
 server::Config Cluster::settings_of(const Host& host) const {
-    server::Config config = server_settings(stage.settings);
-    mix_settings(config, stage.settings.ttl, Prng(~prng_of(host).next()));
+    server::Config config = services::server_settings(stage.settings);
+    services::mix_settings(config, stage.settings.ttl, Prng(~prng_of(host).next()));
     config.ttl_min = milliseconds(1);
     config.ttl_max =
         has_lowered_limit(host) ? stage.settings.ttl + milliseconds(1) : scenario::limits::longest;
@@ -334,4 +334,4 @@ void Cluster::run_for(Duration span, const std::function<bool()>& done, Servers 
     if (asleep != 0) end_calm();
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 using scenario::Move;
 
@@ -285,4 +285,4 @@ std::unique_ptr<Cluster> make_embedded(Stage& stage);
 std::unique_ptr<Cluster> make_nodes(Stage& stage);
 std::unique_ptr<Cluster> make_clients(Stage& stage);
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

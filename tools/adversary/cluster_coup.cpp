@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 /// The old leader is asked at most this often.
@@ -182,4 +182,4 @@ void Cluster::win(Host& host, std::uint32_t group) {
     }
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -7,7 +7,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 constexpr std::array<const char*, Packet::Kinds> packet_names{"requests for votes",
@@ -233,4 +233,4 @@ void Cluster::operate(Move::Kind kind, const Host& server, Choices& choices) {
     change({asked, server.id}, *leader, choices);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -8,7 +8,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 /// With lower limits on sessions, locks or waiters, a correct service might refuse the rival.
@@ -171,4 +171,4 @@ void Cluster::imagine(const Choices& choices, const std::function<void(Future&)>
     LOCKSTEP_ASSERT(false, "a future has failed, but not when it was played again");
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -8,7 +8,7 @@
 #include <string>
 #include <variant>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const events::Event& event) {
     const auto words = Overloaded{
@@ -80,4 +80,4 @@ void tell_change_of_lock(Stage& stage, NodeId leader, const events::Event& event
         event);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 struct Stage;
 /// Adds a note if the event is a server's own decision. Call it before the judges see the step,
@@ -16,4 +16,4 @@ void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const event
 /// GrantJudge writes such notes in the other layers.
 void tell_change_of_lock(Stage& stage, NodeId leader, const events::Event& event);
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

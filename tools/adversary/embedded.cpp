@@ -13,7 +13,7 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 class Embedded final : public ServerCluster {
@@ -201,4 +201,4 @@ std::unique_ptr<Cluster> make_embedded(Stage& stage) {
     return std::make_unique<Embedded>(stage);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -14,12 +14,13 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary::kinds {
-inline const Promise grant_never_applied{Grant1, "grant-never-applied", harms::as_evidence,
+namespace lockstep::adversary::kinds {
+inline const Promise grant_never_applied{Grant1, "grant-never-applied",
+                                         lockstep::kinds::harms::as_evidence,
                                          "an answer that names a grant which is not committed"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// A grant in the committed log.
 struct Grant {
@@ -127,4 +128,4 @@ private:
     sim::SimTime promised_until_;
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 HttpAnswer::Lock read_lock(const nlohmann::json& json, const std::vector<std::string>& locks) {
@@ -66,4 +66,4 @@ std::string main_members(const std::string& body) {
     return text.size() <= longest ? text : text.substr(0, longest) + " ...";
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

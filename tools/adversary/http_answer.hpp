@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// The documented members of an answer with the status 200.
 struct HttpAnswer {
@@ -42,4 +42,4 @@ std::optional<HttpAnswer> read_http_answer(const std::string& body,
 /// that tell least.
 std::string main_members(const std::string& body);
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// Callers that make any call of node::routes at any time, with any of its members: with old
 /// tokens, with those of others, in contradiction, and again. Two processes may share a clientId.
@@ -60,4 +60,4 @@ private:
     std::vector<Known> sessions_;  ///< each session that a caller was told of, even if it is over
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -5,23 +5,23 @@
 
 #include <algorithm>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 const Promise hides_grant{
-    Lin1, "hides-grant", harms::misled,
+    Lin1, "hides-grant", lockstep::kinds::harms::misled,
     "a read from a state that was out of date when the call began, or that never "
     "existed"};
-const Promise times_of_grant{Http1, "times-of-grant", harms::misled,
+const Promise times_of_grant{Http1, "times-of-grant", lockstep::kinds::harms::misled,
                              "a server that counts the age or the minimum time of a grant wrongly"};
-const Promise page_of_list{Http1, "page-of-list", harms::misled,
+const Promise page_of_list{Http1, "page-of-list", lockstep::kinds::harms::misled,
                            "a list that applies its prefix, its start or its limit wrongly"};
-const Promise wait_lasts{Http1, "wait-lasts", harms::misled,
+const Promise wait_lasts{Http1, "wait-lasts", lockstep::kinds::harms::misled,
                          "a watch that ends without a reason, or misjudges whether the holder has "
                          "changed"};
-const Promise backup_misses_token{Lock2, "backup-misses-token", harms::restore,
+const Promise backup_misses_token{Lock2, "backup-misses-token", lockstep::kinds::harms::restore,
                                   "a backup that is taken from a state which lacks earlier grants"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
     const CallModel& model = models_[shown.lock];
@@ -109,4 +109,4 @@ void HttpJudge::on_backup(const HttpCall& call, const HttpAnswer& answer) {
                              cite(answer.token), cite(grant.token));
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -7,20 +7,21 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
-const Promise owner_refused{Keep1, "owner-refused", harms::refused,
+namespace lockstep::adversary::kinds {
+const Promise owner_refused{Keep1, "owner-refused", lockstep::kinds::harms::refused,
                             "a wrong check of who owns a grant or session"};
-const Promise limit_not_reached{Grant2, "limit-not-reached", harms::refused,
+const Promise limit_not_reached{Grant2, "limit-not-reached", lockstep::kinds::harms::refused,
                                 "a limit that counts too much"};
-const Promise limit_of_empty_table{Grant2, "limit-of-empty-table", harms::refused,
+const Promise limit_of_empty_table{Grant2, "limit-of-empty-table", lockstep::kinds::harms::refused,
                                    "a limit that still counts what has ended"};
-const Promise upgrade_forgotten{Live2, "upgrade-forgotten", harms::unserved,
+const Promise upgrade_forgotten{Live2, "upgrade-forgotten", lockstep::kinds::harms::unserved,
                                 "a server that forgets that all members have been upgraded"};
-const Promise healthy_cluster_serves{Live2, "healthy-cluster-serves", harms::unserved,
+const Promise healthy_cluster_serves{Live2, "healthy-cluster-serves",
+                                     lockstep::kinds::harms::unserved,
                                      "a server that fails a call which the cluster could serve"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 void HttpJudge::on_conflict(const HttpCall& call) {
     if (call.verb == Verb::Acquire) return on_taken(call);
@@ -160,4 +161,4 @@ void HttpJudge::on_failure(const HttpCall& call) {
                      call.method, call.target, call.fate.status);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -5,7 +5,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 Choices choices_for(const Stage& stage, const char* purpose) {
@@ -115,4 +115,4 @@ void Nodes::call_any_member(std::optional<HttpCall> call, Choices& choices) {
                 [&] { return http().calls()[*number].fate.answered.has_value(); });
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
-const Promise log_damaged{Raft7, "log-damaged", harms::stays_down, log_would_be_damaged.looks_like};
-}  // namespace lockstep::services::adversary::kinds
+namespace lockstep::adversary::kinds {
+const Promise log_damaged{Raft7, "log-damaged", lockstep::kinds::harms::stays_down,
+                          log_would_be_damaged.looks_like};
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 /// Bytes in a sector. Real sectors are larger, but then a power loss could not tear a short log.
@@ -323,4 +324,4 @@ void LogDisk::on_event(const events::Event& event) {
     refused_ = refused_ || std::holds_alternative<events::StorageRefused>(event);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

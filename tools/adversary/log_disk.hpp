@@ -15,13 +15,13 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 inline const Promise log_would_be_damaged{
-    Raft7, "log-would-be-damaged", harms::stays_down,
+    Raft7, "log-would-be-damaged", lockstep::kinds::harms::stays_down,
     "a server that leaves something on its disk which its own recovery refuses"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// The real raft::LogFile of one replica, on a disk that finishes a sync only when it is told to.
 class LogDisk final : raft::LogFile::Disk, raft::LogFile::Owner {
@@ -133,4 +133,4 @@ private:
     std::vector<raft::wal::Promises> at_worst_;  ///< empty: not known since the last change
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

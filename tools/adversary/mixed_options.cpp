@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 constexpr std::int64_t most_times = 3;
@@ -42,4 +42,4 @@ Duration longest_lock_delay(const scenario::Resolved& settings) {
     return settings.lock_delay * (mixed_options.in(settings) ? most_times : 1);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

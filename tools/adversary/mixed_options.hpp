@@ -8,7 +8,7 @@
 #include "tools/adversary/stage.hpp"
 
 /// Servers whose times differ, as while an operator changes an option on one after the other.
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 inline constexpr world::Setting<bool> mixed_options{
     "mixed_options", false,
@@ -22,4 +22,4 @@ void mix_options(server::Config& config, const Stage& stage, Prng luck);
 Duration shortest_lock_delay(const scenario::Resolved& settings);
 Duration longest_lock_delay(const scenario::Resolved& settings);
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -12,15 +12,15 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
-const Promise lease_not_timed{Lock3, "lease-not-timed", harms::ends_early,
+namespace lockstep::adversary::kinds {
+const Promise lease_not_timed{Lock3, "lease-not-timed", lockstep::kinds::harms::ends_early,
                               "an answer that promises more time than the leader's timer has left",
                               properties::Rule::LeasesHaveOneEnd};
-const Promise frame_unreadable{Audit1, "frame-unreadable", harms::no_locks,
+const Promise frame_unreadable{Audit1, "frame-unreadable", lockstep::kinds::harms::no_locks,
                                "a message between servers that is not decoded as it was encoded"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 Nodes::Nodes(Stage& run)
     : Cluster(run, static_cast<std::uint32_t>(shards.in(run.settings))),
@@ -266,4 +266,4 @@ std::unique_ptr<Cluster> make_nodes(Stage& stage) {
     return std::make_unique<Nodes>(stage);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// The name in the caller's certificate, or nothing if the servers ask for none.
 inline std::string owner_of(const Stage& stage, std::size_t caller) {
@@ -99,4 +99,4 @@ private:
     std::unique_ptr<HttpCallers> callers_;
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -7,12 +7,12 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary::kinds {
-inline const Promise overtaken{Lock4, "overtaken", harms::as_evidence,
+namespace lockstep::adversary::kinds {
+inline const Promise overtaken{Lock4, "overtaken", lockstep::kinds::harms::as_evidence,
                                "a waiter that does not keep its place in the queue"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// Throws Broken if one entry has changed the order of those who stay in the queue, or has given
 /// the lock to one who was not the first of them. `served` is the new holder, if there is one.
@@ -44,4 +44,4 @@ void check_queue_order(const std::string& lock, const std::vector<Waiter>& befor
     }
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

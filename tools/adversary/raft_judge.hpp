@@ -15,12 +15,12 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary::kinds {
-inline const Promise entries_lost{Raft7, "entries-lost", harms::forgets,
+namespace lockstep::adversary::kinds {
+inline const Promise entries_lost{Raft7, "entries-lost", lockstep::kinds::harms::forgets,
                                   "a restart that does not bring back all synced entries"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// Judges each promise of one Raft group at the moment when a replica makes it.
 ///
@@ -152,4 +152,4 @@ private:
     std::uint64_t confirmed_ = 0;
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -7,15 +7,15 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 const Promise damage_unnoticed{
-    Raft7, "damage-unnoticed", harms::forgets,
+    Raft7, "damage-unnoticed", lockstep::kinds::harms::forgets,
     "a recovery that takes damage to synced data for a torn write, or overlooks it"};
-const Promise foreign_log_used{Raft7, "foreign-log-used", harms::forgets,
+const Promise foreign_log_used{Raft7, "foreign-log-used", lockstep::kinds::harms::forgets,
                                "a recovery that does not check whose log file it reads"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 /// A command or state of at least `size` bytes. It ends with a forged record which claims that the
@@ -187,4 +187,4 @@ void try_recovery(Stage& stage, LogDisk& disk, const StartsWith& starts_with) {
     RecoveryTrial(stage, disk, starts_with).run();
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -6,7 +6,7 @@
 #include <functional>
 #include <span>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// Returns true if the server with this identity starts with this log file.
 using StartsWith = std::function<bool(const raft::Identity&, std::span<const std::byte>)>;
@@ -16,4 +16,4 @@ using StartsWith = std::function<bool(const raft::Identity&, std::span<const std
 /// the file, which some seeds make megabytes long. So call this only after the run.
 void try_recovery(Stage& stage, LogDisk& disk, const StartsWith& starts_with);
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

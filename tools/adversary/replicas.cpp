@@ -7,19 +7,19 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 const Promise applied_out_of_order{
-    Raft5, "applied-out-of-order", harms::disagree,
+    Raft5, "applied-out-of-order", lockstep::kinds::harms::disagree,
     "a replica that skips or repeats an entry, or applies one that is not committed"};
 const Promise snapshot_garbled{
-    Raft5, "snapshot-garbled", harms::disagree,
+    Raft5, "snapshot-garbled", lockstep::kinds::harms::disagree,
     "a snapshot whose bytes are changed or mixed while it is sent or stored"};
 const Promise read_misses_commit{
-    Quorum1, "read-misses-commit", harms::stale,
+    Quorum1, "read-misses-commit", lockstep::kinds::harms::stale,
     "a leader that serves a read before it knows all that is committed"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 Blob drawn_bytes(std::uint64_t seed, std::size_t size) {
@@ -172,4 +172,4 @@ std::unique_ptr<Cluster> make_replicas(Stage& stage) {
     return std::make_unique<Replicas>(stage);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <string>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 /// Found by trying numbers. The comments give the low 32 bits of hash_bytes().
@@ -54,4 +54,4 @@ scenario::Resolved at_scale(scenario::Resolved settings) {
     return settings;
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

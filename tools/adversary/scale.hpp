@@ -7,7 +7,7 @@
 
 /// Large worlds for the adversary. The core has code that runs only beyond some constant, such as a
 /// minute or sixteen names. A run whose times are all longer by one factor takes no more steps.
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 inline constexpr world::Setting<std::uint64_t> time_scale{
     "time_scale", 1, "leases, delays and the timeouts of Raft are so many times as long", 1,
@@ -33,4 +33,4 @@ LogIndex first_index_of(const scenario::Resolved& settings);
 /// Returns the settings with `time_scale`, `colliding_names` and `long_name` applied.
 scenario::Resolved at_scale(scenario::Resolved settings);
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -6,38 +6,39 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 const Promise pre_vote_for_older_log{
-    Raft4, "pre-vote-for-older-log", harms::lost_in_failover,
+    Raft4, "pre-vote-for-older-log", lockstep::kinds::harms::lost_in_failover,
     "a pre-vote that does not compare the candidate's log with all of the voter's",
     properties::Rule::PreVotesCompareLogs};
 const Promise vote_for_older_log{
-    Raft4, "vote-for-older-log", harms::lost_in_failover,
+    Raft4, "vote-for-older-log", lockstep::kinds::harms::lost_in_failover,
     "a voter that does not compare the candidate's log with all of its own"};
-const Promise offers_other_log{Raft4, "offers-other-log", harms::lost_in_failover,
+const Promise offers_other_log{Raft4, "offers-other-log", lockstep::kinds::harms::lost_in_failover,
                                "a candidate that asks for votes with a newer log than it has"};
 const Promise offered_log_not_durable{
-    Raft4, "offered-log-not-durable", harms::lost_in_failover,
+    Raft4, "offered-log-not-durable", lockstep::kinds::harms::lost_in_failover,
     "a candidate that asks for votes before its term or its log is safe on its disk",
     properties::Rule::OfferedLogIsDurable};
-const Promise sends_other_log{Raft3, "sends-other-log", harms::disagree,
+const Promise sends_other_log{Raft3, "sends-other-log", lockstep::kinds::harms::disagree,
                               "a message that does not agree with the log of its term's leader"};
 const Promise sends_uncommitted{
-    Raft5, "sends-uncommitted", harms::disagree,
+    Raft5, "sends-uncommitted", lockstep::kinds::harms::disagree,
     "a leader that passes an entry off as committed although it is not"};
 const Promise confirmed_after_replacement{
-    Quorum1, "confirmed-after-replacement", harms::stale,
+    Quorum1, "confirmed-after-replacement", lockstep::kinds::harms::stale,
     "a leader that still answers after another server has been elected"};
 const Promise confirmed_without_majority{
-    Quorum1, "confirmed-without-majority", harms::stale,
+    Quorum1, "confirmed-without-majority", lockstep::kinds::harms::stale,
     "a leader that answers without hearing from a majority after the request",
     properties::Rule::WaitingMeansARound};
-const Promise confirmed_without_leading{Quorum1, "confirmed-without-leading", harms::stale,
+const Promise confirmed_without_leading{Quorum1, "confirmed-without-leading",
+                                        lockstep::kinds::harms::stale,
                                         "a server that answers although it does not lead its term",
                                         properties::Rule::OnlyLeadersAnswer};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// The voters judge the offered log. It must be the log with which the candidate can win.
 void RaftJudge::check_candidacy(NodeId from, const raft::VoteRequest& request) {
@@ -152,4 +153,4 @@ void RaftJudge::check_confirmation(NodeId id, std::uint64_t asked, bool has_wait
     confirmed_ = std::max(confirmed_, asked);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

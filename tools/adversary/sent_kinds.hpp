@@ -8,7 +8,7 @@
 #include <concepts>
 #include <variant>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// The table of all that a server sends. Each row calls its check, or says why this kind promises
 /// nothing. A kind without a row does not compile.
@@ -66,4 +66,4 @@ void judge_sent(Judge& judge, NodeId from, NodeId to, const std::variant<Kinds..
     std::visit([&](const auto& kind) { sent_kinds(judge, from, to, kind); }, sent);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

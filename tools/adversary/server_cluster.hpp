@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// A cluster that runs core/server on each host.
 class ServerCluster : public Cluster {
@@ -76,4 +76,4 @@ private:
     std::vector<std::unique_ptr<server::Server>> servers_;
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

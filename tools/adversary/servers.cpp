@@ -11,19 +11,19 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 const Promise end_not_committed{
-    Quorum1, "end-not-committed", harms::misled,
+    Quorum1, "end-not-committed", lockstep::kinds::harms::misled,
     "a release or a close that is confirmed although the log has not made it"};
 const Promise session_overdue{
-    Live3, "session-overdue", harms::no_end,
+    Live3, "session-overdue", lockstep::kinds::harms::no_end,
     "a leader whose timer for a lease or a lock delay is missing, or has no effect"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
-using wire::AnswerStatus;
+using events::AnswerStatus;
 
 class LockServers final : public ServerCluster {
 public:
@@ -292,4 +292,4 @@ std::unique_ptr<Cluster> make_servers(Stage& stage) {
     return std::make_unique<LockServers>(stage);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -9,7 +9,7 @@
 #include <vector>
 
 /// The settings that say which moves the adversary plays. Stories and the shrinker need them, too.
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 inline constexpr const char* service_name = "adversary";
 
@@ -45,4 +45,4 @@ inline std::vector<scenario::Move> moves_of(const scenario::Resolved& settings) 
     return moves;
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -1,6 +1,6 @@
 #include "tools/adversary/stage.hpp"
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 std::string time_text(sim::SimTime time) {
     const std::int64_t ms = time.ns / million;
@@ -31,4 +31,4 @@ std::string Stage::name(NodeId id) const {
                                             : fmt::format("n{}", id.value);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

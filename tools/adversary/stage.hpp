@@ -20,7 +20,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 using properties::cite;
 using world::note_of;
@@ -219,7 +219,7 @@ private:
 inline constexpr world::Setting<std::uint64_t> shards{
     "shards", 1, "Raft groups on each server; only the layers node and client have several", 1, 4};
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary
 
 /// Counts a check of the kind's property, and ends the run unless `condition` holds, or the kind is
 /// a waived rule. The other arguments are evaluated only then.
@@ -228,9 +228,9 @@ inline constexpr world::Setting<std::uint64_t> shards{
 
 /// The same, with a Clue. A promise that breaks because time passes needs one, because the last
 /// step has then nothing to do with it.
-#define LOCKSTEP_PROMISE_WITH(stage, kind, condition, clue, ...)                                   \
-    do {                                                                                           \
-        (stage).page.checked((kind).property);                                                     \
-        if (!(condition) && !(stage).waives(kind)) [[unlikely]]                                    \
-            throw ::lockstep::services::adversary::Broken(kind, ::fmt::format(__VA_ARGS__), clue); \
+#define LOCKSTEP_PROMISE_WITH(stage, kind, condition, clue, ...)                         \
+    do {                                                                                 \
+        (stage).page.checked((kind).property);                                           \
+        if (!(condition) && !(stage).waives(kind)) [[unlikely]]                          \
+            throw ::lockstep::adversary::Broken(kind, ::fmt::format(__VA_ARGS__), clue); \
     } while (false)

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 std::string order_text(const lock::Order& order) {
@@ -102,4 +102,4 @@ std::string difference_text(const lock::Table& found, const lock::Table& right) 
                            : "its limits, or in the requests and ended sessions that it remembers");
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -65,7 +65,7 @@ std::string about_unknown_command(const CLI::App& app, const std::string& word) 
 /// is recommended; empty: the general help.
 int refuse(const std::string& why, const std::string& command = "") {
     fmt::print(stderr, "{0}: {1} ({0} {2}--help says more)\n", harness::program_name(),
-               harness::printable(why), command.empty() ? "" : command + " ");
+               lockstep::text::printable(why), command.empty() ? "" : command + " ");
     return static_cast<int>(ExitCode::BadInput);
 }
 

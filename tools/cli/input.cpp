@@ -38,14 +38,14 @@ Result<Ppm> parse_drift(const char* option, const std::string& text) {
     const scenario::Wrong expected = scenario::parse(text, drift);
     if (!expected && drift.value >= 0 && drift.value < million) return drift;
     return error_of(fmt::format("{}: '{}' is not a clock drift; expected {}", option,
-                                harness::printable(text),
+                                text::printable(text),
                                 expected.value_or("at least 0% and less than 100%")));
 }
 
 ExitCode bad_input(const Error& error) {
     std::fflush(stdout);
     fmt::print(stderr, "{}: {}\n", harness::program_name(),
-               harness::printable(harness::error_text(error)));
+               text::printable(harness::error_text(error)));
     return ExitCode::BadInput;
 }
 
@@ -80,7 +80,7 @@ Result<Selected> selected_by(const std::string& name) {
         !fs::is_directory(name, error) ||
         std::ranges::count(harness::embedded_files(), name, &harness::CatalogueFile::name) > 0)
         return Selected{{name}};
-    const auto paths = data::files_below(name, ".toml");
+    const auto paths = input::files_below(name, ".toml");
     if (!paths) return paths.error();
     Selected selected;
     for (const std::string& path : paths.value()) {
@@ -118,8 +118,8 @@ std::string about_several_leases(const std::string& scenario,
     for (const std::string& set : sets)
         if (set.starts_with(key) && set.find(',') != std::string::npos)
             return fmt::format(". To compare leases, type: {} lease {} --lease {}",
-                               harness::program_name(), harness::shell_word(scenario),
-                               harness::shell_word(set.substr(key.size())));
+                               harness::program_name(), text::shell_word(scenario),
+                               text::shell_word(set.substr(key.size())));
     return "";
 }
 
@@ -146,7 +146,7 @@ Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selectio
         const auto selected = selected_by(given);
         if (!selected) return selected.error();
         for (const std::string& note : selected.value().left_out)
-            fmt::print(stderr, "{}: {}\n", harness::program_name(), harness::printable(note));
+            fmt::print(stderr, "{}: {}\n", harness::program_name(), text::printable(note));
     }
     std::vector<scenario::Scenario> scenarios;
     std::vector<std::pair<std::string, Error>> unfit;
@@ -168,7 +168,7 @@ Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selectio
     if (unfit.size() * 10 > scenarios.size()) return unfit.front().second;
     for (const auto& [name, error] : unfit)
         fmt::print(stderr, "{}: {} is left out: {}\n", harness::program_name(), name,
-                   harness::printable(harness::error_text(error)));
+                   text::printable(harness::error_text(error)));
     return scenarios;
 }
 
@@ -181,14 +181,14 @@ std::vector<std::string> names_of(const std::vector<std::string>& given,
 
 void warn_of_unused(std::span<const scenario::Scenario> scenarios,
                     const std::vector<std::string>& sets, std::FILE* to) {
-    const harness::Paint paint = harness::paint_for(fileno(to));
+    const text::Paint paint = text::paint_for(fileno(to));
     std::vector<std::string> warnings = harness::unused_warnings(scenarios, sets);
     for (const scenario::Scenario& scenario : scenarios)
         for (const std::string& warning : scenario.warnings)
             warnings.push_back(fmt::format("{}: {}", scenario.name, warning));
     for (const std::string& warning : warnings)
-        fmt::print(to, "{}{}\n", paint(harness::Tone::Warn, "warning  "),
-                   harness::wrapped(warning, 9, harness::width_for(fileno(to))));
+        fmt::print(to, "{}{}\n", paint(text::Tone::Warn, "warning  "),
+                   text::wrapped(warning, 9, text::width_for(fileno(to))));
     std::fflush(to);  // child processes would print it again
 }
 
@@ -206,7 +206,7 @@ std::string path_of(const std::string& scenario) {
 
 Result<std::chrono::milliseconds> parse_wall_time(const std::string& option,
                                                   const std::string& text) {
-    const std::optional<Duration> length = harness::read_length(text);
+    const std::optional<Duration> length = text::read_length(text);
     if (!length || *length < milliseconds(1) || *length > seconds(std::int64_t{720} * 3'600))
         return error_of(
             fmt::format("{}'{}' is not a duration; expected a number and ms, s, m or h, such as "
@@ -256,7 +256,7 @@ Result<bool> check_seeds(std::uint64_t first, std::uint64_t count) {
 }
 
 Result<std::string> read_file(const std::string& option, const std::string& path) {
-    auto text = data::read_document(path);
+    auto text = input::read_document(path);
     if (!text) return Error{option + ": " + text.error().message, path, text.error().line};
     return text;
 }

@@ -13,7 +13,7 @@ const CLI::Validator& whole_number() {
     static const CLI::Validator validator(
         [](std::string& text) -> std::string {
             const bool padded = text.size() > 1 && text.front() == '0';
-            if (harness::whole_number_in(text) && !padded) return "";
+            if (text::whole_number_in(text) && !padded) return "";
             return fmt::format("found '{}'; expected a whole number below 2^64", text);
         },
         "");

@@ -113,7 +113,7 @@ std::string OutputFile::close() {
     if (!*this) return "";
     write("");
     if (file_ != nullptr) error_ = std::exchange(file_, nullptr)->commit();
-    return error_ ? harness::printable(path_ + ": " + error_->message) : "";
+    return error_ ? text::printable(path_ + ": " + error_->message) : "";
 }
 
 std::optional<Error> check_outputs(const std::vector<const OutputFile*>& outputs,

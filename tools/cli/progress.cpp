@@ -21,8 +21,8 @@ std::string left_text(const harness::ExploreProgress& progress) {
         const auto budget = static_cast<std::uint64_t>(progress.budget.count());
         left = std::min(left, budget > elapsed ? budget - elapsed : 0);
     }
-    return fmt::format(", {} left", harness::long_span_text(
-                                        lockstep::milliseconds(static_cast<std::int64_t>(left))));
+    return fmt::format(
+        ", {} left", text::long_span_text(lockstep::milliseconds(static_cast<std::int64_t>(left))));
 }
 
 }  // namespace
@@ -41,13 +41,13 @@ void Progress::show(const harness::ExploreProgress& progress) {
         std::max<std::uint64_t>(static_cast<std::uint64_t>(progress.elapsed.count()), 1);
     const std::uint64_t each_minute = (progress.done - progress.resumed) * 60'000 / ms;
     const bool is_slow = each_minute < 120;
-    std::string text = fmt::format("{} of {} {}", harness::grouped(progress.done),
-                                   harness::grouped(progress.total), unit_);
+    std::string text = fmt::format("{} of {} {}", text::grouped(progress.done),
+                                   text::grouped(progress.total), unit_);
     if (each_minute > 0)
-        text += fmt::format(", {} a {}", harness::grouped(is_slow ? each_minute : each_minute / 60),
+        text += fmt::format(", {} a {}", text::grouped(is_slow ? each_minute : each_minute / 60),
                             is_slow ? "minute" : "second");
     text += left_text(progress);
-    if (failures_ > 0) text += fmt::format(", {} failed", harness::grouped(failures_));
+    if (failures_ > 0) text += fmt::format(", {} failed", text::grouped(failures_));
     if (!stage_.empty()) text = fmt::format("{}: {}", stage_, text);
     if (!line_.on_terminal()) {
         line_.show(fmt::format("{}: {}", command_, text));

@@ -27,7 +27,7 @@ private:
     const char* unit_;
     std::set<std::string> entered_;  ///< stages take turns, so only the first is news
     std::string stage_;
-    StatusLine line_;
+    text::StatusLine line_;
     std::uint64_t failures_ = 0;
 };
 

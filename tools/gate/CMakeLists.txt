@@ -1,6 +1,6 @@
 lockstep_library(gate COLD FOLDERS . LINKS lockstep::shrink lockstep::posix
   HEADERS_OF Boost::headers nlohmann_json::nlohmann_json)
-lockstep_embed_text(lockstep_gate tools/gate/catalogue.rates harness::catalogue_rates)
+lockstep_embed_text(lockstep_gate tools/gate/catalogue.rates gate::catalogue_rates)
 
 # script/gate compiles this file against another commit. This target only checks that the file
 # also compiles against the current core.

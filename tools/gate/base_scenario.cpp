@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <optional>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 namespace fs = std::filesystem;
@@ -50,13 +50,13 @@ std::optional<std::vector<std::string>> sets_of_base(const BaseScenarios& base) 
 
 bool have_same_values(scenario::Scenario one, const scenario::Scenario& other) {
     one.story = other.story;
-    return content_hash(one) == content_hash(other);
+    return harness::content_hash(one) == harness::content_hash(other);
 }
 
 std::string why_not_built_into_base(const std::string& name, const BaseScenarios& base) {
     const ProgramOutput said = output_of({base.program, "show", name}, std::chrono::minutes(1));
     if (said.exit_code != 0) return fmt::format("the baseline has no scenario {}", name);
-    const std::string own = text_of_built_in(name).value();
+    const std::string own = harness::text_of_built_in(name).value();
     if (own == said.out) return "";
     const auto ours = scenario::parse_scenario(own, name);
     const auto theirs = scenario::parse_scenario(said.out, name);
@@ -75,11 +75,11 @@ std::string why_not_of_base(const scenario::Scenario& scenario, const std::strin
             file);
     };
     if (base.program.empty()) return "the gate has no baseline; give one with --baseline";
-    if (const std::string source(source_of_mixed(name_or_path)); !source.empty())
+    if (const std::string source(harness::source_of_mixed(name_or_path)); !source.empty())
         return why_not_built_into_base(source, base);
     const auto sets = sets_of_base(base);
     if (!sets) return unknown(base.settings);
-    if (!is_scenario_path(name_or_path))
+    if (!harness::is_scenario_path(name_or_path))
         return *sets == base.sets
                    ? why_not_built_into_base(name_or_path, base)
                    : fmt::format("`set` in {} has changed since the base", base.settings);
@@ -90,8 +90,8 @@ std::string why_not_of_base(const scenario::Scenario& scenario, const std::strin
             "the base has no {}. If the base's checkout is elsewhere, name it with --baseline-dir "
             "DIR",
             file.string());
-    const auto theirs = load_scenario(fs::absolute(file), *sets);
+    const auto theirs = harness::load_scenario(fs::absolute(file), *sets);
     return theirs && have_same_values(scenario, theirs.value()) ? "" : scenario_has_changed;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

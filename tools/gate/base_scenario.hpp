@@ -7,7 +7,7 @@
 
 /// A failure is pre-existing only in a scenario that the change has left as it was. Otherwise a
 /// change that turns fencing off would be excused, because the base fails without fencing, too.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Where the base's scenarios are.
 struct BaseScenarios {
@@ -23,4 +23,4 @@ struct BaseScenarios {
 std::string why_not_of_base(const scenario::Scenario& scenario, const std::string& name_or_path,
                             const BaseScenarios& base);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

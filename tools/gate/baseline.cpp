@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -73,10 +73,10 @@ BaselineAnswer no_answer(std::string why) {
 
 /// Another assertion, exception, signal or function is another failure. An older baseline tells
 /// only the signal.
-BaselineAnswer compare_bad_end(const Outcome& theirs, const Fingerprint& why) {
-    const Fingerprint found = fingerprints(theirs).front();
-    const bool same = covers(why, found) || covers(found, why);
-    return {same ? Answer::FailsToo : Answer::FailsOtherwise, to_string(found)};
+BaselineAnswer compare_bad_end(const harness::Outcome& theirs, const repro::Fingerprint& why) {
+    const repro::Fingerprint found = repro::fingerprints(theirs).front();
+    const bool same = repro::covers(why, found) || repro::covers(found, why);
+    return {same ? Answer::FailsToo : Answer::FailsOtherwise, repro::to_string(found)};
 }
 
 std::string text_in(const nlohmann::json& object, const char* key, const char* otherwise = "") {
@@ -86,7 +86,7 @@ std::string text_in(const nlohmann::json& object, const char* key, const char* o
 
 }  // namespace
 
-BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
+BaselineAnswer read_baseline(std::string_view text, const repro::Fingerprint& why,
                              const std::vector<properties::PropertyId>& also) {
     const auto json = nlohmann::json::parse(text, nullptr, false);
     if (!json.is_object() || !json.contains("properties") || !json["properties"].is_array())
@@ -97,8 +97,8 @@ BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
         return no_answer(fmt::format("its run ended early ({})", end));
     BaselineAnswer bad_end;
     if (ended_badly) {
-        Outcome theirs;
-        theirs.end = end == "stuck" ? End::Stuck : End::Crashed;
+        harness::Outcome theirs;
+        theirs.end = end == "stuck" ? harness::End::Stuck : harness::End::Crashed;
         theirs.end_detail = text_in(json, "end_detail");
         bad_end = compare_bad_end(theirs, why);
     }
@@ -140,11 +140,12 @@ BaselineAnswer ask_baseline(const BaselineQuestion& question) {
             question.patience);
         if (!said.trouble.empty()) return no_answer(said.trouble);
         if (said.signal != 0)
-            return compare_bad_end(fatal_outcome(signal_text(said.signal)), question.why);
+            return compare_bad_end(harness::fatal_outcome(harness::signal_text(said.signal)),
+                                   question.why);
         if (said.exit_code != 2) return read_baseline(said.out, question.why, question.also);
         answer = no_answer("it cannot read the scenario");
     }
     return answer;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

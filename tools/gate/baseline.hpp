@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 struct ProgramOutput {
     std::string out;
@@ -24,7 +24,7 @@ struct BaselineQuestion {
     /// file, it runs its own scenario of that name.
     std::string file;
     std::uint64_t seed = 1;
-    Fingerprint why;
+    repro::Fingerprint why;
     /// Other properties that the run violates. The baseline has the same failure only if it
     /// violates all of them.
     std::vector<properties::PropertyId> also = {};
@@ -36,7 +36,7 @@ struct BaselineQuestion {
 BaselineAnswer ask_baseline(const BaselineQuestion& question);
 
 /// Compares the output of `run --json` with the failure. Public for tests.
-BaselineAnswer read_baseline(std::string_view json, const Fingerprint& why,
+BaselineAnswer read_baseline(std::string_view json, const repro::Fingerprint& why,
                              const std::vector<properties::PropertyId>& also = {});
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

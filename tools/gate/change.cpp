@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 std::string list_of(std::vector<std::string> items, const char* separator, bool is_whole) {
@@ -43,39 +43,42 @@ constexpr std::pair<std::string_view, const char*> parts_of_files[] = {
     {"serve/", "the real server and clients"},
 };
 
-void add_upgrades(const Upgrades& upgrades, std::vector<ResultLine>& lines) {
+void add_upgrades(const Upgrades& upgrades, std::vector<harness::ResultLine>& lines) {
     if (upgrades.has_same_core) {
         lines.push_back(
             {"upgrades",
              fmt::format("not exercised: core/ is the same as in commit {}, so there is no second "
                          "version. {} had rolling restarts",
-                         upgrades.base, counted(upgrades.runs, "run"))});
-        for (const std::string& gap : upgrades.gaps) lines.push_back({"upgrades", gap, Tone::Warn});
+                         upgrades.base, text::counted(upgrades.runs, "run"))});
+        for (const std::string& gap : upgrades.gaps)
+            lines.push_back({"upgrades", gap, text::Tone::Warn});
         return;
     }
     if (upgrades.runs == 0) {
         lines.push_back(
-            {"upgrades", "not exercised: no run had servers of both versions", Tone::Warn});
+            {"upgrades", "not exercised: no run had servers of both versions", text::Tone::Warn});
         return;
     }
     lines.push_back(
         {"upgrades",
          fmt::format("{} with servers of both versions: {} upgraded, {} rolled back, {} left "
                      "mixed. The old version is commit {}",
-                     counted(upgrades.with_both(), "run"), grouped(upgrades.upgraded),
-                     grouped(upgrades.rolled_back), grouped(upgrades.left_mixed), upgrades.base)});
+                     text::counted(upgrades.with_both(), "run"), text::grouped(upgrades.upgraded),
+                     text::grouped(upgrades.rolled_back), text::grouped(upgrades.left_mixed),
+                     upgrades.base)});
     lines.push_back({"upgrades", "left out: " + joined(left_out_of_upgrades(), "; ")});
-    for (const std::string& gap : upgrades.gaps) lines.push_back({"upgrades", gap, Tone::Warn});
+    for (const std::string& gap : upgrades.gaps)
+        lines.push_back({"upgrades", gap, text::Tone::Warn});
 }
 
-void add_changed(const ChangedCode& code, bool is_whole, std::vector<ResultLine>& lines) {
+void add_changed(const ChangedCode& code, bool is_whole, std::vector<harness::ResultLine>& lines) {
     std::vector<std::string> places;
     std::uint64_t unrun = 0;
     for (const UnrunLines& one : code.never_ran) {
         places.push_back(place_of(one));
         unrun += one.statements;
     }
-    const std::string all = counted(code.statements, "statement") + " in core/";
+    const std::string all = text::counted(code.statements, "statement") + " in core/";
     if (code.statements == 0)
         lines.push_back({"changed", "no statement of core/ that can be measured"});
     else if (code.not_reached > 0)
@@ -89,31 +92,31 @@ void add_changed(const ChangedCode& code, bool is_whole, std::vector<ResultLine>
         lines.push_back(
             {"changed",
              fmt::format("{}; {} never ran: {}", all, unrun, list_of(places, ", ", is_whole)),
-             Tone::Warn});
+             text::Tone::Warn});
     if (!code.not_measured.empty())
         lines.push_back({"changed", "not measured: " + list_of(code.not_measured, "; ", is_whole)});
 }
 
-void add_compared(const Comparison& compared, std::vector<ResultLine>& lines) {
+void add_compared(const Comparison& compared, std::vector<harness::ResultLine>& lines) {
     for (const Shift& shift : compared.shifts) {
         const auto text = [&shift](std::int64_t mean) {
-            return shift.is_time ? span_text(Duration{mean})
-                                 : grouped(static_cast<std::uint64_t>(mean));
+            return shift.is_time ? text::span_text(Duration{mean})
+                                 : text::grouped(static_cast<std::uint64_t>(mean));
         };
         lines.push_back({"compared",
                          fmt::format("{} {} -> {} (mean per run of {})", shift.figure,
                                      text(shift.before), text(shift.after), shift.scenario),
-                         Tone::Warn});
+                         text::Tone::Warn});
     }
-    const std::string runs = fmt::format("{} of {}", counted(compared.pairs, "run"),
-                                         counted(compared.scenarios.size(), "scenario"));
+    const std::string runs = fmt::format("{} of {}", text::counted(compared.pairs, "run"),
+                                         text::counted(compared.scenarios.size(), "scenario"));
     if (compared.pairs > 0 && compared.differing == 0)
         lines.push_back({"compared", "no run differs from the baseline's, in " + runs});
     else if (compared.pairs > 0)
         lines.push_back(
             {"compared",
-             fmt::format("{} of {} differ from the baseline's{}", grouped(compared.differing), runs,
-                         compared.shifts.empty() ? "; no figure has shifted clearly" : "")});
+             fmt::format("{} of {} differ from the baseline's{}", text::grouped(compared.differing),
+                         runs, compared.shifts.empty() ? "; no figure has shifted clearly" : "")});
     for (const std::string& what : compared.not_compared)
         lines.push_back({"compared", "not compared: " + what});
 }
@@ -175,12 +178,12 @@ std::string place_of(const UnrunLines& lines) {
                                      : fmt::format("{}:{}-{}", lines.file, lines.first, lines.last);
 }
 
-std::vector<ResultLine> change_lines(const ChangeReport& change, bool is_whole) {
-    std::vector<ResultLine> lines;
+std::vector<harness::ResultLine> change_lines(const ChangeReport& change, bool is_whole) {
+    std::vector<harness::ResultLine> lines;
     if (change.upgrades) add_upgrades(*change.upgrades, lines);
     if (change.changed) add_changed(*change.changed, is_whole, lines);
     if (change.compared) add_compared(*change.compared, lines);
     return lines;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

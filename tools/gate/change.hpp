@@ -5,11 +5,13 @@
 #include <string>
 #include <vector>
 
-/// The results of comparing the changed code with an older commit.
 namespace lockstep::harness {
-
 // Declared here, because its header, harness/verdict/result_lines.hpp, is not installed.
 struct ResultLine;
+}  // namespace lockstep::harness
+
+/// The results of comparing the changed code with an older commit.
+namespace lockstep::gate {
 
 /// Statistics of the mixed runs, in which old and new servers share a cluster.
 struct Upgrades {
@@ -92,6 +94,6 @@ void forget_never_ran(ChangedCode& code);
 /// Formats the lines as in "core/server/handover.cpp:48-55".
 std::string place_of(const UnrunLines& lines);
 /// Formats `change` for the gate's verdict. Shortens long lists unless `is_whole` is set.
-std::vector<ResultLine> change_lines(const ChangeReport& change, bool is_whole);
+std::vector<harness::ResultLine> change_lines(const ChangeReport& change, bool is_whole);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -26,7 +26,7 @@ void lockstep_statement_ran(unsigned number) {
 }
 }
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 void watch_changed_code() {
     if (lockstep_changed_statements == nullptr) return;
@@ -82,4 +82,4 @@ ChangedCode changed_code(std::string_view list, std::span<const unsigned char> r
     return code;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

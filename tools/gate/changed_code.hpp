@@ -12,7 +12,7 @@
 /// Finds the changed statements that no run executes. script/gate adds a call of
 /// lockstep_statement_ran() to each changed statement, and links a list of these statements into
 /// the program.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Starts to record which changed statements run. Call this before the first worker process starts.
 /// Does nothing unless script/gate has built this program.
@@ -31,4 +31,4 @@ std::vector<NewProbe> new_probes();
 /// `ran[i]` is nonzero if a run has executed statement i.
 ChangedCode changed_code(std::string_view list, std::span<const unsigned char> ran);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -13,7 +13,7 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 namespace fs = std::filesystem;
@@ -109,4 +109,4 @@ std::string commit_of(const fs::path& folder) {
     return commit.empty() ? commit_from_git(folder) : commit;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

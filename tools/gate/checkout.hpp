@@ -6,7 +6,7 @@
 #include <vector>
 
 /// What the gate must know about the git checkout in which it runs.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Returns the top folder of the checkout that contains `folder`, or std::nullopt.
 std::optional<std::filesystem::path> checkout_of(const std::filesystem::path& folder);
@@ -19,4 +19,4 @@ std::vector<std::filesystem::path> paths_up_to_top(const std::filesystem::path& 
 /// checkout, and before its first commit.
 std::string commit_of(const std::filesystem::path& folder);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

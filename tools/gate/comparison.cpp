@@ -18,7 +18,7 @@
 #include <map>
 #include <set>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 /// Use at least 16 seeds, so that the signed-rank test can reach the threshold `clear_z`. With 16
@@ -79,8 +79,9 @@ auto members_of(RunPair& pair) {
     return std::tie(pair.trouble, pair.differ, pair.figures);
 }
 
-RunPair run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const Repeat& file,
-                 const std::string& baseline, std::chrono::milliseconds patience) {
+RunPair run_pair(const scenario::Scenario& scenario, std::uint64_t seed,
+                 const harness::Repeat& file, const std::string& baseline,
+                 std::chrono::milliseconds patience) {
     RunPair pair;
     std::vector<std::string> words{baseline, "run", file.scenario, "--seed", std::to_string(seed),
                                    "--json", "-",   "--no-config"};
@@ -97,7 +98,8 @@ RunPair run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const R
     else if (theirs.at(epoch) != scenario::plan_epoch)
         pair.trouble = "a seed draws other faults in the baseline, which has another plan epoch";
     if (!pair.trouble.empty()) return pair;
-    const auto ours = nlohmann::json::parse(outcome_json(run(scenario, seed), {}, {}, {}));
+    const auto ours =
+        nlohmann::json::parse(harness::outcome_json(harness::run(scenario, seed), {}, {}, {}));
     pair.differ = theirs.at("digest") != ours.at("digest");
     for (const ComparedFigure& figure : compared_figures)
         pair.figures.emplace_back(figure_in(theirs, figure.path), figure_in(ours, figure.path));
@@ -106,22 +108,22 @@ RunPair run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const R
 
 struct ComparedScenario {
     scenario::Scenario scenario;
-    Repeat repeat;
+    harness::Repeat repeat;
 };
 
 std::vector<ComparedScenario> scenarios_to_compare(const GatePlan& plan, bool are_named) {
     std::vector<ComparedScenario> all;
     for (const std::string_view name : telling_scenarios) {
-        const auto found = std::ranges::find(plan.repeats, name, &Repeat::scenario);
+        const auto found = std::ranges::find(plan.repeats, name, &harness::Repeat::scenario);
         if (are_named || found == plan.repeats.end()) continue;
-        Repeat repeat = *found;
+        harness::Repeat repeat = *found;
         if (name.starts_with("calm")) repeat.sets.insert(repeat.sets.begin(), short_calm);
-        if (auto loaded = load_scenario(repeat.scenario, repeat.sets))
+        if (auto loaded = harness::load_scenario(repeat.scenario, repeat.sets))
             all.push_back({std::move(loaded).value(), std::move(repeat)});
     }
     if (!all.empty()) return all;
     for (std::size_t i = 0; i < plan.scenarios.size(); ++i)
-        if (engine_of(plan.scenarios[i].service).has_workers)
+        if (harness::engine_of(plan.scenarios[i].service).has_workers)
             all.push_back({plan.scenarios[i], plan.repeats[i]});
     return all;
 }
@@ -131,15 +133,15 @@ public:
     Comparer(const GatePlan& plan, const std::string& baseline, const std::string& directory)
         : plan_(plan), baseline_(baseline), directory_(directory) {}
 
-    void add(const scenario::Scenario& scenario, Repeat repeat) {
+    void add(const scenario::Scenario& scenario, harness::Repeat repeat) {
         std::string why = compare(scenario, {write_scenario(scenario, directory_), {}});
         // The scenario file that we wrote may have keys that the old program does not know. Retry
         // with the user's original file. For a built-in scenario, retry with the old program's own
         // copy.
         if (why == unreadable) {
-            if (!is_scenario_path(repeat.scenario))
+            if (!harness::is_scenario_path(repeat.scenario))
                 repeat.scenario = write_baselines_own(repeat.scenario, scenario);
-            if (auto theirs = load_scenario(repeat.scenario, repeat.sets)) {
+            if (auto theirs = harness::load_scenario(repeat.scenario, repeat.sets)) {
                 theirs.value().name = scenario.name;
                 why = compare(theirs.value(), repeat);
             }
@@ -150,7 +152,7 @@ public:
         skipped_[why].push_back(scenario);
     }
 
-    std::chrono::milliseconds elapsed() const { return time_since(begin_); }
+    std::chrono::milliseconds elapsed() const { return harness::time_since(begin_); }
 
     Comparison finish() {
         if (!lacking_.empty())
@@ -159,16 +161,17 @@ public:
                             joined(std::vector(lacking_.begin(), lacking_.end())),
                             lacking_.size() == 1 ? "this figure" : "these figures"));
         for (const auto& [why, scenarios] : skipped_)
-            result_.not_compared.push_back(fmt::format(
-                "{} ({})",
-                scenarios.size() <= 3 ? joined(scenarios) : counted(scenarios.size(), "scenario"),
-                why));
+            result_.not_compared.push_back(
+                fmt::format("{} ({})",
+                            scenarios.size() <= 3 ? joined(scenarios)
+                                                  : text::counted(scenarios.size(), "scenario"),
+                            why));
         return std::move(result_);
     }
 
 private:
     std::chrono::milliseconds left() const { return time_left(plan_, begin_, 40); }
-    bool is_in_time() const { return left().count() != 1 && !StopSignals::caught(); }
+    bool is_in_time() const { return left().count() != 1 && !harness::StopSignals::caught(); }
     std::chrono::milliseconds patience() const {
         return left().count() == 0 ? BaselineQuestion().patience : left();
     }
@@ -184,19 +187,19 @@ private:
 
     /// Runs the scenario with both programs, and records the differences. Returns "" on success, or
     /// else the reason why they could not be compared.
-    std::string compare(const scenario::Scenario& scenario, const Repeat& file) {
+    std::string compare(const scenario::Scenario& scenario, const harness::Repeat& file) {
         if (file.scenario.empty()) return "cannot write the scenario into " + directory_;
         std::vector<RunPair> pairs;
         std::string why;
-        ExplorePlan seeds{.seeds = compared_seeds, .jobs = plan_.jobs, .budget = left()};
+        harness::ExplorePlan seeds{.seeds = compared_seeds, .jobs = plan_.jobs, .budget = left()};
         seeds.enough = [&why] { return !why.empty(); };
         if (is_in_time())
-            run_jobs<RunPair>(
+            harness::run_jobs<RunPair>(
                 seeds,
                 [&](std::size_t, std::uint64_t seed) {
                     return run_pair(scenario, seed, file, baseline_, patience());
                 },
-                [&](std::size_t, const JobResult<RunPair>& pair) {
+                [&](std::size_t, const harness::JobResult<RunPair>& pair) {
                     if (pair.value && pair.value->trouble.empty())
                         pairs.push_back(*pair.value);
                     else
@@ -284,4 +287,4 @@ Comparison compare_with_baseline(const GatePlan& plan, bool are_named, const std
     return comparer.finish();
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

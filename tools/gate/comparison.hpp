@@ -10,7 +10,7 @@
 #include <utility>
 
 /// Compares metrics, such as latency and takeover time, between this program and another build.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Compares this program with the program `baseline`, by running a few scenarios with the same
 /// seeds in both. Uses at most 40% of the plan's budget. Writes scenario files for the baseline
@@ -24,4 +24,4 @@ using FigurePair = std::pair<std::int64_t, std::int64_t>;
 /// statistically significant, at least 10% of the old mean, and at least `least`.
 std::optional<FigurePair> clear_shift(std::span<const FigurePair> pairs, std::int64_t least);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

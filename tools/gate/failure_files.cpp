@@ -16,7 +16,7 @@
 #include <filesystem>
 #include <optional>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 namespace fs = std::filesystem;
@@ -26,43 +26,46 @@ GateRegression regression_of(const RegressionFile& file) {
     one.file = file.path;
     one.scenario = file.repro.scenario.name;
     one.was = file.repro.fingerprint;
-    one.must_fail = is_intended(file.repro);
-    one.again = fmt::format("{} replay {}", program_word(program_name()), shell_path(file.path));
+    one.must_fail = repro::is_intended(file.repro);
+    one.again = fmt::format("{} replay {}", text::program_word(harness::program_name()),
+                            text::shell_path(file.path));
     return one;
 }
 
-void record_replay(const Repro& repro, const Replay& replayed, GateRegression& one) {
+void record_replay(const repro::Repro& repro, const repro::Replay& replayed, GateRegression& one) {
     using Result = GateRegression::Result;
-    const bool intended = is_intended(repro);
+    const bool intended = repro::is_intended(repro);
     one.found = replayed.found;
     one.missed = replayed.missed;
     switch (replayed.result) {
-        case Replay::Result::FailsAgain:
+        case repro::Replay::Result::FailsAgain:
             one.result = intended ? Result::Held : Result::Fails;
             break;
-        case Replay::Result::FailsOtherwise:
+        case repro::Replay::Result::FailsOtherwise:
             one.result = Result::FailsOtherwise;
             break;
-        case Replay::Result::Held:
+        case repro::Replay::Result::Held:
             one.result = intended ? Result::NoLongerExercises : Result::Held;
             if (intended)
-                one.missed.push_back(fmt::format("the expected failure {}", to_string(one.was)));
+                one.missed.push_back(
+                    fmt::format("the expected failure {}", repro::to_string(one.was)));
             break;
-        case Replay::Result::NoLongerExercises:
+        case repro::Replay::Result::NoLongerExercises:
             one.result = Result::NoLongerExercises;
             break;
-        case Replay::Result::InDoubt:
+        case repro::Replay::Result::InDoubt:
             break;
     }
     if (!failed(one) && !replayed.doubtful.empty()) {
         one.result = Result::InDoubt;
         one.found = replayed.doubtful;
-        one.evidence = first_doubt_text(replayed.outcome);
+        one.evidence = repro::first_doubt_text(replayed.outcome);
     }
     // A failure that came back is more important than a different digest.
     if (replayed.untrustworthy && !failed(one)) one.result = Result::Untrustworthy;
     for (const auto& why : replayed.found)
-        if (const auto* violation = violation_of(replayed.outcome, why); one.evidence.empty())
+        if (const auto* violation = repro::violation_of(replayed.outcome, why);
+            one.evidence.empty())
             one.evidence = violation != nullptr ? violation->evidence : replayed.outcome.end_detail;
 }
 
@@ -82,21 +85,22 @@ auto members_of(ReplayFindings& findings) {
 template <class Job>
 auto in_fresh_process(const Job& job) {
     using Value = decltype(job());
-    std::optional<JobResult<Value>> result;
-    if (StopSignals::caught()) return result;
-    run_jobs<Value>(
+    std::optional<harness::JobResult<Value>> result;
+    if (harness::StopSignals::caught()) return result;
+    harness::run_jobs<Value>(
         {.seeds = 1}, [&](std::size_t, std::uint64_t) { return job(); },
-        [&](std::size_t, JobResult<Value> one) { result = std::move(one); });
+        [&](std::size_t, harness::JobResult<Value> one) { result = std::move(one); });
     return result;
 }
 
 /// A run that has ended its process has the digest of its last step.
-std::uint64_t digest_in(const JobResult<std::uint64_t>& result) {
+std::uint64_t digest_in(const harness::JobResult<std::uint64_t>& result) {
     return result.value.value_or(result.run.digest);
 }
 
-bool has_another_run(const Repro& repro) {
-    const auto result = in_fresh_process([&] { return run(repro.scenario, repro.seed).digest; });
+bool has_another_run(const repro::Repro& repro) {
+    const auto result =
+        in_fresh_process([&] { return harness::run(repro.scenario, repro.seed).digest; });
     return result && digest_in(*result) != repro.digest;
 }
 
@@ -104,7 +108,8 @@ bool has_another_run(const Repro& repro) {
 GateRegression replay_regression(const RegressionFile& file, bool searches) {
     GateRegression one = regression_of(file);
     const auto first = in_fresh_process([&] {
-        const Replay replayed = searches ? replay_any_seed(file.repro) : replay(file.repro);
+        const repro::Replay replayed =
+            searches ? repro::replay_any_seed(file.repro) : repro::replay(file.repro);
         ReplayFindings findings{one, replayed.outcome.digest,
                                 replayed.outcome.seed != file.repro.seed || replayed.retimed,
                                 replayed.same_digest};
@@ -113,16 +118,17 @@ GateRegression replay_regression(const RegressionFile& file, bool searches) {
     });
     const auto without_result = [&] {
         GateRegression open = regression_of(file);
-        open.result = StopSignals::caught() ? GateRegression::Result::Interrupted
-                                            : GateRegression::Result::TimedOut;
+        open.result = harness::StopSignals::caught() ? GateRegression::Result::Interrupted
+                                                     : GateRegression::Result::TimedOut;
         return open;
     };
     if (!first) return without_result();
     if (!first->value) {
-        one.found = fingerprints(first->run);
+        one.found = repro::fingerprints(first->run);
         one.evidence = first->run.end_detail;
-        one.result = covers(one.was, one.found.front()) ? GateRegression::Result::Fails
-                                                        : GateRegression::Result::FailsOtherwise;
+        one.result = repro::covers(one.was, one.found.front())
+                         ? GateRegression::Result::Fails
+                         : GateRegression::Result::FailsOtherwise;
         return one;
     }
     const ReplayFindings& findings = *first->value;
@@ -137,8 +143,9 @@ GateRegression replay_regression(const RegressionFile& file, bool searches) {
         return one;
     }
     const auto second = in_fresh_process([&] {
-        const HeapNoise noise(file.repro.seed);
-        return (findings.is_of_neighbour ? replay_any_seed(file.repro) : replay(file.repro))
+        const harness::HeapNoise noise(file.repro.seed);
+        return (findings.is_of_neighbour ? repro::replay_any_seed(file.repro)
+                                         : repro::replay(file.repro))
             .outcome.digest;
     });
     if (!second) return without_result();
@@ -149,11 +156,11 @@ GateRegression replay_regression(const RegressionFile& file, bool searches) {
 }  // namespace
 
 Result<std::vector<RegressionFile>> load_regressions(const std::string& directory) {
-    const auto paths = data::files_below(directory, ".toml");
+    const auto paths = input::files_below(directory, ".toml");
     if (!paths) return paths.error();
     std::vector<RegressionFile> files;
     for (const auto& path : paths.value()) {
-        auto repro = load_repro(path);
+        auto repro = repro::load_repro(path);
         if (!repro) return repro.error();
         files.push_back({path, std::move(repro).value()});
     }
@@ -165,7 +172,7 @@ std::vector<GateRegression> replay_regressions(
     const std::function<void(const RegressionFile&)>& before_search) {
     std::vector<GateRegression> all;
     all.reserve(files.size());
-    const StopSignals signals;
+    const harness::StopSignals signals;
     for (const auto& file : files) {
         if (searches && before_search && has_another_run(file.repro)) before_search(file);
         all.push_back(replay_regression(file, searches));
@@ -175,15 +182,15 @@ std::vector<GateRegression> replay_regressions(
 
 void write_failure(const scenario::Scenario& scenario, const std::string& name,
                    const ReproOptions& options, GateFailure& failure) {
-    ShrinkOptions shrinking;
+    repro::ShrinkOptions shrinking;
     // A repro needs fixed values even without shrinking. So run the shrinker with the smallest
     // budget.
     shrinking.budget = options.shrink ? options.shrink_for : std::chrono::milliseconds(1);
     shrinking.stop = options.stop;
-    const auto control = control_with(failure.why.property, scenario, failure.seed);
-    const FailureToTell original{
+    const auto control = harness::control_with(failure.why.property, scenario, failure.seed);
+    const repro::FailureToTell original{
         control ? &control->scenario : &scenario, {name, {}}, failure.seed, failure.why};
-    auto told = shrink_and_explain(original, shrinking);
+    auto told = repro::shrink_and_explain(original, shrinking);
     told.facts.scenario = name;
     told.facts.fingerprint.clear();  // the gate prints the fingerprint separately
     if (!options.shrink) {
@@ -191,20 +198,20 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
         told.facts.story_of =
             fmt::format("of the repro, which is not shrunk (seed {})", told.repro.seed);
     }
-    if (control) told.facts.control = control_text(*control);
+    if (control) told.facts.control = harness::control_text(*control);
     if (!failure.again.empty()) told.facts.again = failure.again;
-    const auto kept =
-        keep_repro(told.repro, options.directory, repro_name(name, failure.why, failure.seed));
+    const auto kept = repro::keep_repro(told.repro, options.directory,
+                                        repro::repro_name(name, failure.why, failure.seed));
     if (kept) {
         failure.repro = kept.value();
-        tell_where(told.facts, kept.value(), told.repro.seed);
+        repro::tell_where(told.facts, kept.value(), told.repro.seed);
     } else {
         failure.trouble = fmt::format("{}: {}", kept.error().file, kept.error().message);
         told.shrunk.minimal = false;  // `original` lacks the settings that `shrink` would need
-        tell_without_repro(original, told);
+        repro::tell_without_repro(original, told);
     }
-    if (options.verbose) tell_whole_story(told.facts);
-    failure.report = failure_report(told.facts);
+    if (options.verbose) repro::tell_whole_story(told.facts);
+    failure.report = repro::failure_report(told.facts);
 }
 
 std::string write_scenario(const scenario::Scenario& scenario, const std::string& directory) {
@@ -213,9 +220,9 @@ std::string write_scenario(const scenario::Scenario& scenario, const std::string
 
 std::string write_scenario(const std::string& name, const std::string& text,
                            const std::string& directory) {
-    const auto path = keep_repro_text(text, fs::path(directory) / "baseline",
-                                      fs::path(name).stem().string() + ".toml");
+    const auto path = repro::keep_repro_text(text, fs::path(directory) / "baseline",
+                                             fs::path(name).stem().string() + ".toml");
     return path ? path.value() : "";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -11,11 +11,11 @@
 #include <vector>
 
 /// Replays and writes the files that describe failures (repros).
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 struct RegressionFile {
     std::string path;
-    Repro repro;
+    repro::Repro repro;
 };
 /// Loads the repros in a folder, ordered by name. Fails at the first file that is not a repro.
 Result<std::vector<RegressionFile>> load_regressions(const std::string& directory);
@@ -45,4 +45,4 @@ std::string write_scenario(const scenario::Scenario& scenario, const std::string
 std::string write_scenario(const std::string& name, const std::string& text,
                            const std::string& directory);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

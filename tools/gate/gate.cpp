@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <span>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 using Answer = BaselineAnswer::Verdict;
@@ -21,9 +21,10 @@ using Replayed = GateRegression::Result;
 constexpr std::string_view or_accept = ", or accept the fingerprint in known.toml";
 
 std::string about(const KnownFailure& known) {
-    return fmt::format("{}, {}, until {}{}{}", printable(known.link), printable(known.owner),
-                       day_text(known.expires), known.scenarios.empty() ? "" : ", only in ",
-                       printable(joined(known.scenarios)));
+    return fmt::format("{}, {}, until {}{}{}", text::printable(known.link),
+                       text::printable(known.owner), day_text(known.expires),
+                       known.scenarios.empty() ? "" : ", only in ",
+                       text::printable(joined(known.scenarios)));
 }
 
 Standing standing_of(const KnownFailure* known, Day today, bool may_pass) {
@@ -32,21 +33,21 @@ Standing standing_of(const KnownFailure* known, Day today, bool may_pass) {
 }
 
 std::string unmatched_known(const GateReport& report, const std::vector<KnownFailure>& known,
-                            const Fingerprint& why) {
+                            const repro::Fingerprint& why) {
     for (const KnownFailure& entry : known) {
         const auto matches = [&](const GateFailure& one) {
-            return covers(entry.fingerprint, one.why);
+            return repro::covers(entry.fingerprint, one.why);
         };
         if (entry.fingerprint.property == why.property &&
             std::ranges::none_of(report.failures, matches))
-            return fmt::format("{} (line {})", to_string(entry.fingerprint), entry.line);
+            return fmt::format("{} (line {})", repro::to_string(entry.fingerprint), entry.line);
     }
     return "";
 }
 
-std::uint64_t fewest_runs(const Batch& batch) {
+std::uint64_t fewest_runs(const harness::Batch& batch) {
     std::uint64_t fewest = UINT64_MAX;
-    for (const Tally& tally : batch.tallies) fewest = std::min(fewest, tally.runs());
+    for (const harness::Tally& tally : batch.tallies) fewest = std::min(fewest, tally.runs());
     return batch.tallies.empty() ? 0 : fewest;
 }
 
@@ -55,10 +56,10 @@ std::string missing_runs(const GateReport& report) {
     std::vector<std::string> parts;
     if (const auto runs = fewest_runs(report.corpus); runs < report.corpus_seeds)
         parts.push_back(fmt::format("a scenario ran only {} of its {}", runs,
-                                    counted(report.corpus_seeds, "fixed seed")));
+                                    text::counted(report.corpus_seeds, "fixed seed")));
     else if (const auto fresh = fewest_runs(report.fresh); fresh < report.min_seeds)
         parts.push_back(fmt::format("a scenario ran only {} of {} (--min-seeds)", fresh,
-                                    counted(report.min_seeds, "fresh seed")));
+                                    text::counted(report.min_seeds, "fresh seed")));
     if (const auto& mixed = report.change.upgrades; mixed && mixed->runs < mixed->least)
         parts.push_back(fmt::format("only {} of {} mixed runs", mixed->runs, mixed->least));
     std::uint64_t done = 0;
@@ -69,7 +70,7 @@ std::string missing_runs(const GateReport& report) {
     }
     if (done < least)
         parts.push_back(fmt::format("too little random search: {} of {} runs (--min-random-runs)",
-                                    grouped(done), grouped(least)));
+                                    text::grouped(done), text::grouped(least)));
     if (report.sampled > 0 && report.ran_twice == 0)
         parts.emplace_back("no time was left to repeat a sample of the runs");
     if (parts.empty()) return "";
@@ -85,8 +86,8 @@ std::string missing_runs(const GateReport& report) {
 /// all servers are old.
 std::string doubt_about_upgrades(const GateReport& report) {
     const std::optional<Upgrades>& mixed = report.change.upgrades;
-    if (!mixed || mixed->has_same_core || mixed->runs < std::max(mixed->least, enough_to_see) ||
-        report.stopped_at_failure)
+    if (!mixed || mixed->has_same_core ||
+        mixed->runs < std::max(mixed->least, harness::enough_to_see) || report.stopped_at_failure)
         return "";
     std::uint64_t telling = mixed->with_both();
     for (const GateFailure& failure : report.failures)
@@ -96,7 +97,7 @@ std::string doubt_about_upgrades(const GateReport& report) {
     return fmt::format(
         "only {} of {} mixed runs tested an upgrade; the others had one version, or also fail with "
         "only old servers",
-        grouped(telling), grouped(mixed->runs));
+        text::grouped(telling), text::grouped(mixed->runs));
 }
 
 std::vector<std::string> too_little(const GateReport& report) {
@@ -105,17 +106,17 @@ std::vector<std::string> too_little(const GateReport& report) {
     if (!report.stopped_at_failure && !report.interrupted)
         if (std::string missing = missing_runs(report); !missing.empty())
             all.push_back(std::move(missing));
-    for (const Batch* batch : {&report.corpus, &report.fresh})
-        for (const GivenUp& seed : batch->exploration.given_up)
+    for (const harness::Batch* batch : {&report.corpus, &report.fresh})
+        for (const harness::GivenUp& seed : batch->exploration.given_up)
             all.push_back(
                 fmt::format("{} seed {} had no result within the time limit; reproduce: {}",
                             batch->tallies[seed.subject].scenario(), seed.seed,
-                            repeat_command(batch->repeats[seed.subject], seed.seed)));
-    for (const GivenUp& seed : report.all.exploration.given_up)
+                            harness::repeat_command(batch->repeats[seed.subject], seed.seed)));
+    for (const harness::GivenUp& seed : report.all.exploration.given_up)
         if (seed.subject >= report.fresh.tallies.size() && report.change.upgrades)
             all.push_back(
                 fmt::format("a mixed run had no result within the time limit; reproduce: {}",
-                            repeat_command(report.all.repeats[seed.subject], seed.seed)));
+                            harness::repeat_command(report.all.repeats[seed.subject], seed.seed)));
     for (const GateRegression& regression : report.regressions)
         if (regression.result == Replayed::TimedOut) {
             all.push_back(fmt::format("{} had no result within the time limit; reproduce: {}",
@@ -142,8 +143,8 @@ std::vector<std::string> too_little(const GateReport& report) {
 std::vector<std::string> own_doubts(const GateReport& report) {
     std::vector<std::string> all;
     all.reserve(report.stray_crashes.size());
-    for (const StrayCrash& crash : report.stray_crashes)
-        all.push_back("second runs: " + stray_crash_text(crash));
+    for (const harness::StrayCrash& crash : report.stray_crashes)
+        all.push_back("second runs: " + harness::stray_crash_text(crash));
     for (const Differing& run : report.differing)
         all.push_back(fmt::format(
             "{} seed {} had another result when it ran again: digest {:016x}, then {:016x}",
@@ -156,8 +157,10 @@ std::vector<std::string> own_doubts(const GateReport& report) {
         if (regression.result == Replayed::InDoubt && blocks(regression.standing))
             all.push_back(fmt::format("{}: {}{}", regression.file, regression.evidence, or_accept));
     }
-    for (const Tally& mixed : std::span(report.all.tallies).subspan(report.own_scenarios()))
-        if (const auto doubt = progress_doubt(mixed.exercise(), mixed.demands()); !doubt.empty())
+    for (const harness::Tally& mixed :
+         std::span(report.all.tallies).subspan(report.own_scenarios()))
+        if (const auto doubt = harness::progress_doubt(mixed.exercise(), mixed.demands());
+            !doubt.empty())
             all.push_back(mixed.scenario() + ": " + doubt);
     if (std::string doubt = doubt_about_upgrades(report); !doubt.empty())
         all.push_back(std::move(doubt));
@@ -293,8 +296,9 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& all_know
             failure.unmatched_known = unmatched_known(report, entries, failure.why);
     }
     for (std::size_t i = 0; i < report.all.tallies.size(); ++i)
-        for (const DoubtfulKind& kind : report.all.tallies[i].doubtful()) {
-            const std::optional<Fingerprint> why = parse_fingerprint(kind.fingerprint);
+        for (const harness::DoubtfulKind& kind : report.all.tallies[i].doubtful()) {
+            const std::optional<repro::Fingerprint> why =
+                repro::parse_fingerprint(kind.fingerprint);
             const std::vector<KnownFailure> entries = for_subject(known, i);
             const KnownFailure* found = why ? find_known(entries, *why) : nullptr;
             if (standing_of(found, today, false) == Standing::Known)
@@ -322,36 +326,38 @@ bool judges_probes(const GateReport& report) {
 std::vector<std::string> unchecked_demands(const GateReport& report) {
     // A gate that stopped at a failure vouches for nothing, and the list would hide that failure.
     if (report.stopped_at_failure) return {};
-    std::vector<std::string> all = unchecked_demands(report.all, report.settled);
+    std::vector<std::string> all = harness::unchecked_demands(report.all, report.settled);
     for (const Minimum& one : report.minimums)
         if (one.least == 0)
             all.push_back(fmt::format("the minimum of {} {} in {} (needs more runs)",
                                       to_string(one.feat), one.name,
                                       one.scenario.empty() ? "all scenarios" : one.scenario));
-    for (const Tally& tally : report.all.tallies)
+    for (const harness::Tally& tally : report.all.tallies)
         for (const std::string& demand : tally.demands().not_required)
             all.push_back(tally.scenario() + ": " + demand);
     return all;
 }
 
-Verdict verdict_of(const GateReport& report) {
-    Verdict verdict;
+harness::OverallVerdict verdict_of(const GateReport& report) {
+    harness::OverallVerdict verdict;
     // These stand for the failures of the tallies, and have their causes and standings.
     for (const GateFailure& one : report.failures)
-        verdict.add(blocks(one.standing) ? Status::Failed : Status::Passed, to_string(one.why));
+        verdict.add(blocks(one.standing) ? harness::Status::Failed : harness::Status::Passed,
+                    repro::to_string(one.why));
     for (const GateRegression& one : report.regressions)
         if (failed(one))
-            verdict.add(blocks(one.standing) ? Status::Failed : Status::Passed, one.file);
-    verdict.add_each(Status::Undecided, too_little(report));
+            verdict.add(blocks(one.standing) ? harness::Status::Failed : harness::Status::Passed,
+                        one.file);
+    verdict.add_each(harness::Status::Undecided, too_little(report));
     for (std::size_t i = 0; i < report.all.tallies.size(); ++i) {
-        Verdict doubts = doubts_of_runs(report.all.tallies[i], or_accept);
+        harness::OverallVerdict doubts = harness::doubts_of_runs(report.all.tallies[i], or_accept);
         for (const auto& [doubt, entry] : report.accepted_doubts)
             if (doubt.first == i) doubts.accept(doubt.second);
         verdict.merge(doubts, report.all.tallies[i].scenario() + ": ");
     }
-    verdict.add_each(Status::Inconclusive, own_doubts(report));
+    verdict.add_each(harness::Status::Inconclusive, own_doubts(report));
     report.settled.add_to(verdict);
     return verdict;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -14,8 +14,12 @@
 #include <string>
 #include <vector>
 
-/// The results of the CI gate, and what they mean for a change. gate_runs.hpp makes the runs.
 namespace lockstep::harness {
+struct Provenance;
+}  // namespace lockstep::harness
+
+/// The results of the CI gate, and what they mean for a change. gate_runs.hpp makes the runs.
+namespace lockstep::gate {
 
 /// Where a failure was found. The seeds of the corpus are the same for every change. Fresh seeds
 /// are new for each change.
@@ -62,7 +66,7 @@ struct GateFailure {
     std::uint64_t seed = 0;  ///< the first failing seed
     std::uint64_t runs = 1;
     std::uint64_t of_runs = 0;  ///< all runs of that scenario in that stage
-    Fingerprint why;
+    repro::Fingerprint why;
     /// Other properties that these runs violated. Leaves out expected and known violations.
     /// The listed violations have no GateFailure of their own.
     std::vector<properties::PropertyId> also;
@@ -107,8 +111,8 @@ struct GateRegression {
     std::string file;
     std::string scenario;
     Result result = Result::Held;
-    Fingerprint was;
-    std::vector<Fingerprint> found;
+    repro::Fingerprint was;
+    std::vector<repro::Fingerprint> found;
     std::vector<std::string> missed;  ///< faults that missed their targets
     std::string evidence;
     Standing standing = Standing::Blocks;
@@ -155,10 +159,11 @@ struct GateRuns {
     bool pr = false;
     std::vector<GateRegression> regressions;
     std::string regressions_note;  ///< why there are no regressions
-    Batch corpus;
-    Batch fresh;
-    Batch further;  ///< the seeds that were added for the demands; their failures count as fresh
-    Batch all;      ///< the runs of these three together
+    harness::Batch corpus;
+    harness::Batch fresh;
+    harness::Batch
+        further;  ///< the seeds that were added for the demands; their failures count as fresh
+    harness::Batch all;  ///< the runs of these three together
     std::vector<GateFailure> failures;
     /// The number of failing runs whose reason was not examined, because there were too many or the
     /// gate was interrupted. If there were too many, they are counted with the first failure of
@@ -174,14 +179,14 @@ struct GateRuns {
     /// More fresh seeds for each scenario with a swarm. Their runs are a part of `fresh`.
     std::uint64_t swarm_seeds = 0;
     std::vector<std::string> swarm_scenarios = {};
-    Exploration swarm = {};
+    harness::Exploration swarm = {};
     /// Failing runs that are known failures only if they have a certain cause, which was not found.
     std::uint64_t without_cause = 0;
     std::uint64_t swarm_failed = 0;  ///< runs of `swarm` that were not as expected
     /// Crashes among the second runs that did not repeat. The tallies have those of the first.
-    std::vector<StrayCrash> stray_crashes = {};
+    std::vector<harness::StrayCrash> stray_crashes = {};
     std::vector<ServiceTime> service_times = {};  ///< the longest first
-    Exploration adversary = {};  ///< like `swarm`, for the scenarios of the adversary
+    harness::Exploration adversary = {};  ///< like `swarm`, for the scenarios of the adversary
     std::uint64_t adversary_failed = 0;
     std::vector<RandomSearch> searches = {};
     bool stopped_at_failure = false;  ///< the verdict was certain, so no more seeds were started
@@ -203,7 +208,7 @@ struct GateRuns {
     /// entry's text.
     std::map<std::pair<std::size_t, std::string>, std::string> accepted_doubts = {};
     /// Counts the runs of `corpus` and `fresh`. So it leaves out those with the code of the base.
-    std::vector<Probe> probes = {};
+    std::vector<harness::Probe> probes = {};
     std::vector<std::string> design = {};  ///< see design_statements()
 
     /// Returns the number of scenarios without the upgrade tests, which come last in `all.tallies`.
@@ -211,12 +216,12 @@ struct GateRuns {
 };
 
 struct GateReport : GateRuns {
-    Settled settled;  ///< of the gate's own scenarios in `all`
+    harness::Settled settled;  ///< of the gate's own scenarios in `all`
 };
 
 /// Failures that block, runs that are missing, and doubts such as differing digests or missed
 /// minimums.
-Verdict verdict_of(const GateReport& report);
+harness::OverallVerdict verdict_of(const GateReport& report);
 /// True for a gate of the default scenarios that has done its required runs. Only such a gate says
 /// that the search cannot reach a probe.
 bool judges_probes(const GateReport& report);
@@ -234,13 +239,12 @@ std::uint64_t seed_of(std::string_view base);
 void set_standings(GateReport& report, const std::vector<KnownFailure>& all_known, Day today);
 
 /// Returns the report for a terminal. Only a verbose one has the stages, and more than one story.
-std::string gate_result_text(const GateReport& report, const Printing& how);
+std::string gate_result_text(const GateReport& report, const text::Printing& how);
 /// Returns the report as Markdown, for $GITHUB_STEP_SUMMARY and similar.
 std::string gate_markdown(const GateReport& report);
 /// Returns lines that GitHub Actions shows as annotations: "::error title=...::...".
 std::string gate_annotations(const GateReport& report);
 std::string gate_junit(const GateReport& report);
-struct Provenance;
-std::string gate_json(const GateReport& report, const Provenance& provenance);
+std::string gate_json(const GateReport& report, const harness::Provenance& provenance);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -18,7 +18,7 @@ Json failure_json(const GateReport& report, const GateFailure& one) {
               {"seed", one.seed},
               {"runs", one.runs},
               {"of_runs", one.of_runs},
-              {"fingerprint", to_string(one.why)},
+              {"fingerprint", repro::to_string(one.why)},
               {"also", mapped(one.also, properties::code_of)},
               {"at_ns", one.at_ns},
               {"evidence", one.evidence},
@@ -36,11 +36,12 @@ Json failure_json(const GateReport& report, const GateFailure& one) {
 }
 
 Json regression_json(const GateRegression& one) {
-    const Json found = mapped(one.found, [](const Fingerprint& why) { return to_string(why); });
+    const Json found =
+        mapped(one.found, [](const repro::Fingerprint& why) { return repro::to_string(why); });
     return {{"file", one.file},
             {"scenario", one.scenario},
             {"result", to_string(one.result)},
-            {"fingerprint", to_string(one.was)},
+            {"fingerprint", repro::to_string(one.was)},
             {"found", found},
             {"missed", one.missed},
             {"evidence", one.evidence},
@@ -55,7 +56,7 @@ Json minimum_json(const Minimum& one) {
             {"met", one.met()},         {"checked", one.least > 0}};
 }
 
-Json probe_json(const Probe& one) {
+Json probe_json(const harness::Probe& one) {
     return {{"text", one.text},
             {"file", one.file},
             {"line", one.line},
@@ -63,8 +64,8 @@ Json probe_json(const Probe& one) {
             {"is_new", one.is_new}};
 }
 
-Json stage_json(const Batch& batch, std::uint64_t first, std::uint64_t seeds) {
-    const Totals sum = totals(batch);
+Json stage_json(const harness::Batch& batch, std::uint64_t first, std::uint64_t seeds) {
+    const harness::Totals sum = harness::totals(batch);
     return {{"first_seed", first},
             {"seeds", seeds},
             {"runs", sum.runs},
@@ -82,7 +83,7 @@ Json run_counts_json(const GateReport& report, const RunCounts& counts) {
             {"beyond_assumptions", counts.beyond_assumptions},
             {"intended_failure", counts.intended},
             {"not_as_expected", counts.failed},
-            {"counts", Json::parse(counts_json(tallies_of(report, counts)))}};
+            {"counts", Json::parse(harness::counts_json(tallies_of(report, counts)))}};
 }
 
 Json summary_json(const GateReport& report) {
@@ -96,7 +97,7 @@ Json summary_json(const GateReport& report) {
     Json failures = Json::array();
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
-        failures.push_back({{"fingerprint", to_string(one.why)},
+        failures.push_back({{"fingerprint", repro::to_string(one.why)},
                             {"standing", to_string(one.standing)},
                             {"blocks", blocks(one.standing)},
                             {"runs", distinct.runs},
@@ -170,14 +171,14 @@ void add_change(const ChangeReport& change, Json& json) {
 
 }  // namespace
 
-std::string gate_json(const GateReport& report, const Provenance& provenance) {
+std::string gate_json(const GateReport& report, const harness::Provenance& provenance) {
     Json json{{"lockstep",
                {{"version", provenance.version},
                 {"build", provenance.build},
                 {"plan_epoch", scenario::plan_epoch}}},
-              {"exit_code", static_cast<int>(exit_code(verdict_of(report)))},
+              {"exit_code", static_cast<int>(harness::exit_code(verdict_of(report)))},
               {"summary", summary_json(report)},
-              {"counts", Json::parse(counts_json(report.all.tallies))},
+              {"counts", Json::parse(harness::counts_json(report.all.tallies))},
               {"base", report.base},
               {"base_from", report.base_from},
               {"pr", report.pr},
@@ -200,14 +201,14 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
     json["probes"] = mapped(report.probes, probe_json);
     json["design"] = report.design;
     add_change(report.change, json);
-    json["further_runs"] = totals(report.all).further;
-    json["demands"] = Json::parse(demands_json(report.settled, 0, report.own_scenarios()));
+    json["further_runs"] = harness::totals(report.all).further;
+    json["demands"] = Json::parse(harness::demands_json(report.settled, 0, report.own_scenarios()));
     json["not_checked"] = unchecked_demands(report);
     json["unused_settings"] = report.unused_settings;
     json["warnings"] = gate_warnings(report);
-    json["short"] = verdict_of(report).texts(Status::Undecided);
-    json["doubts"] = verdict_of(report).texts(Status::Inconclusive);
+    json["short"] = verdict_of(report).texts(harness::Status::Undecided);
+    json["doubts"] = verdict_of(report).texts(harness::Status::Inconclusive);
     return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

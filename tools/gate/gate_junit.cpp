@@ -6,14 +6,14 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
-using CaseResult = JunitCase::Result;
+using CaseResult = text::JunitCase::Result;
 
 std::string text_of(const GateFailure& failure, std::uint64_t runs, std::uint64_t of_runs) {
-    std::string out = fmt::format("{}, {} of {} runs, {}\n{}\n", to_string(failure.why), runs,
-                                  of_runs, to_string(failure.standing), failure.evidence);
+    std::string out = fmt::format("{}, {} of {} runs, {}\n{}\n", repro::to_string(failure.why),
+                                  runs, of_runs, to_string(failure.standing), failure.evidence);
     if (!failure.also.empty()) out += "also violated: " + also_text(failure) + "\n";
     if (!failure.known.empty()) out += failure.known + "\n";
     const std::string baseline = baseline_words(failure);
@@ -25,7 +25,7 @@ std::string text_of(const GateFailure& failure, std::uint64_t runs, std::uint64_
 }
 
 /// Replaces the plain list of seeds in a failed case with the reasons that the gate found.
-void refine(const GateReport& report, std::size_t subject, JunitCase& one) {
+void refine(const GateReport& report, std::size_t subject, text::JunitCase& one) {
     if (one.result != CaseResult::Failed) return;
     std::string body;
     bool any_blocks = false;
@@ -48,26 +48,26 @@ void refine(const GateReport& report, std::size_t subject, JunitCase& one) {
         if (told == report.failures.end() || any) return;
         one.result = CaseResult::Skipped;
         one.message = fmt::format("{}: reported with {}, seed {}", to_string(told->standing),
-                                  to_string(told->why), told->seed);
+                                  repro::to_string(told->why), told->seed);
         return;
     }
-    one.kind = to_string(first->why);
+    one.kind = repro::to_string(first->why);
     one.message =
-        fmt::format("{}, seed {}: {}", to_string(first->why), first->seed, first->evidence);
+        fmt::format("{}, seed {}: {}", repro::to_string(first->why), first->seed, first->evidence);
     one.body = body;
     if (any_blocks) return;
     one.result = CaseResult::Skipped;
     one.message = fmt::format("{}: {}", to_string(first->standing), one.message);
 }
 
-JunitSuite regressions(const GateReport& report) {
-    JunitSuite suite{"regressions", {}};
+text::JunitSuite regressions(const GateReport& report) {
+    text::JunitSuite suite{"regressions", {}};
     for (const GateRegression& regression : report.regressions) {
-        JunitCase one;
+        text::JunitCase one;
         one.name = regression.file;
-        one.kind = to_string(regression.was);
+        one.kind = repro::to_string(regression.was);
         one.message = std::string(to_string(regression.result));
-        for (const auto& why : regression.found) one.message += ", " + to_string(why);
+        for (const auto& why : regression.found) one.message += ", " + repro::to_string(why);
         if (regression.result != GateRegression::Result::Held)
             one.body = regression.evidence + "\n  reproduce: " + regression.again + "\n";
         if (failed(regression))
@@ -100,19 +100,19 @@ bool is_tolerated(const GateReport& report, const RunCounts& counts, const std::
     return any_passes;
 }
 
-JunitSuite promises(const GateReport& report, const RunCounts& counts) {
-    std::vector<Repeat> repeats;
+text::JunitSuite promises(const GateReport& report, const RunCounts& counts) {
+    std::vector<harness::Repeat> repeats;
     repeats.reserve(counts.scenarios.size());
     for (const std::size_t i : counts.scenarios) repeats.push_back(report.all.repeats.at(i));
-    JunitSuite suite =
+    text::JunitSuite suite =
         promise_suite(tallies_of(report, counts), repeats, counts.code == TestedCode::Worker);
     if (&counts != &report.run_counts.front()) suite.name += " of " + counts.subject;
-    const ExitCode code = exit_code(verdict_of(report));
-    for (JunitCase& one : suite.cases) {
+    const harness::ExitCode code = harness::exit_code(verdict_of(report));
+    for (text::JunitCase& one : suite.cases) {
         if (one.result == CaseResult::Failed && is_tolerated(report, counts, one.name))
             one.message += "; the failure is known or pre-existing";
-        else if (one.result == CaseResult::Passed && code != ExitCode::AsExpected &&
-                 code != ExitCode::Violated)
+        else if (one.result == CaseResult::Passed && code != harness::ExitCode::AsExpected &&
+                 code != harness::ExitCode::Violated)
             one.message = "no result, because the gate is undecided or inconclusive";
         else
             continue;
@@ -122,13 +122,13 @@ JunitSuite promises(const GateReport& report, const RunCounts& counts) {
 }
 
 /// Has no times, like the whole report.
-JunitCase summary_case(const GateReport& report) {
+text::JunitCase summary_case(const GateReport& report) {
     const StageCount all = all_stages(report);
-    JunitCase one;
+    text::JunitCase one;
     one.name = "summary";
     for (const std::string& sentence : verdict_sentences(report)) one.body += sentence + "\n";
-    one.body += fmt::format("{} of {} planned runs; {}\n", grouped(all.runs), grouped(all.planned),
-                            why_it_ended(report));
+    one.body += fmt::format("{} of {} planned runs; {}\n", text::grouped(all.runs),
+                            text::grouped(all.planned), why_it_ended(report));
     for (const std::string& line : failure_sentences(report)) one.body += line + "\n";
     for (const std::string& demand : unchecked_demands(report))
         one.body += "not checked: " + demand + "\n";
@@ -140,7 +140,7 @@ JunitCase summary_case(const GateReport& report) {
 std::string gate_junit(const GateReport& report) {
     auto suites = junit_suites(report.all);
     for (std::size_t subject = 0; subject < suites.size(); ++subject)
-        for (JunitCase& one : suites[subject].cases) refine(report, subject, one);
+        for (text::JunitCase& one : suites[subject].cases) refine(report, subject, one);
     if (!report.regressions.empty()) suites.insert(suites.begin(), regressions(report));
     auto place = suites.begin();
     for (const RunCounts& counts : report.run_counts)
@@ -148,11 +148,11 @@ std::string gate_junit(const GateReport& report) {
             place = suites.insert(place, promises(report, counts)) + 1;
     suites.push_back({"gate",
                       {error_case("the gate reached a decision", "gave-up",
-                                  verdict_of(report).texts(Status::Undecided)),
+                                  verdict_of(report).texts(harness::Status::Undecided)),
                        error_case("the result is conclusive", "untrustworthy",
-                                  verdict_of(report).texts(Status::Inconclusive)),
+                                  verdict_of(report).texts(harness::Status::Inconclusive)),
                        summary_case(report)}});
-    return junit_text("lockstep gate", suites);
+    return text::junit_text("lockstep gate", suites);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -13,7 +13,7 @@
 #include <span>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 /// Groups the failing runs of one stage by their reasons.
@@ -25,11 +25,11 @@ public:
           report_(report),
           begin_(std::chrono::steady_clock::now() - report.elapsed) {}
 
-    void sort(GateStage stage, const Batch& batch,
-              const std::function<void(const ExploreProgress&)>& on_progress) {
-        std::vector<FailedRun> runs;
+    void sort(GateStage stage, const harness::Batch& batch,
+              const std::function<void(const harness::ExploreProgress&)>& on_progress) {
+        std::vector<repro::FailedRun> runs;
         for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject)
-            for (const Failure& failure : batch.tallies[subject].failures())
+            for (const harness::Failure& failure : batch.tallies[subject].failures())
                 runs.push_back({&plan_.scenarios[subject], &failure});
         // Leave time for the baseline and the repros, unless the verdict may depend on causes.
         auto budget = time_left(plan_, begin_);
@@ -37,25 +37,25 @@ public:
                 return known.fingerprint.cause.has_value();
             }))
             budget -= budget / 2;
-        const auto found = examine(runs, plan_.jobs, on_progress, budget);
+        const auto found = repro::examine(runs, plan_.jobs, on_progress, budget);
         std::span rest(found);
         for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject) {
-            const Tally& tally = batch.tallies[subject];
+            const harness::Tally& tally = batch.tallies[subject];
             sort_scenario(stage, subject, tally, rest.first(tally.failures().size()));
             rest = rest.subspan(tally.failures().size());
         }
     }
 
 private:
-    void sort_scenario(GateStage stage, std::size_t subject, const Tally& tally,
-                       std::span<const std::vector<Fingerprint>> found) {
+    void sort_scenario(GateStage stage, std::size_t subject, const harness::Tally& tally,
+                       std::span<const std::vector<repro::Fingerprint>> found) {
         known_ = known_in(all_known_, tally.scenario(), plan_.repeats[subject].scenario);
         const std::size_t first = report_.failures.size();
         std::map<std::vector<std::string>, std::size_t> first_of_kind;
         for (std::size_t i = 0; i < found.size(); ++i) {
-            const Failure& failure = tally.failures()[i];
+            const harness::Failure& failure = tally.failures()[i];
             auto reasons = found[i];
-            if (reasons.empty() && StopSignals::caught()) {
+            if (reasons.empty() && harness::StopSignals::caught()) {
                 // Nobody knows why this run failed. It may be a known failure.
                 ++report_.not_looked_at;
                 report_.interrupted = true;
@@ -68,9 +68,9 @@ private:
             GateFailure one = described(subject, failure, reasons);
             one.stage = stage;
             one.of_runs = tally.runs();
-            first_of_kind.emplace(kind_names(failure), add(std::move(one), first));
+            first_of_kind.emplace(harness::kind_names(failure), add(std::move(one), first));
         }
-        for (const FailureKind& kind : tally.kinds()) {
+        for (const harness::FailureKind& kind : tally.kinds()) {
             const std::uint64_t beyond = kind.runs - kind.kept;
             const auto place = first_of_kind.find(kind.names);
             if (place == first_of_kind.end()) {
@@ -87,19 +87,19 @@ private:
     }
 
     /// True if only the missing cause could tell whether the failure is known.
-    bool needs_cause(const Fingerprint& why) const {
+    bool needs_cause(const repro::Fingerprint& why) const {
         return !why.cause && find_known(known_, why) == nullptr &&
                std::ranges::any_of(known_, [&](const KnownFailure& known) {
-                   return covers(why, known.fingerprint);
+                   return repro::covers(why, known.fingerprint);
                });
     }
 
-    GateFailure described(std::size_t subject, const Failure& failure,
-                          const std::vector<Fingerprint>& found) const {
+    GateFailure described(std::size_t subject, const harness::Failure& failure,
+                          const std::vector<repro::Fingerprint>& found) const {
         GateFailure one;
         one.subject = subject;
         one.seed = failure.seed;
-        one.again = repeat_command(plan_.repeats[subject], failure.seed);
+        one.again = harness::repeat_command(plan_.repeats[subject], failure.seed);
         if (const auto reason = reason_of(found, known_)) {
             one.why = reason->why;
             one.also = reason->also;
@@ -108,13 +108,13 @@ private:
             one.why = {failure.violated.front().id, "not-again"};
         }
         if (!one.why.property) one.evidence = failure.end_detail;
-        Outcome outcome;
+        harness::Outcome outcome;
         outcome.reports = failure.violated;
-        if (const properties::Violation* violation = violation_of(outcome, one.why)) {
+        if (const properties::Violation* violation = repro::violation_of(outcome, one.why)) {
             one.at_ns = violation->at.ns;
             one.evidence = violation->evidence;
-            one.harm =
-                harm_of(*violation, !engine_of(plan_.scenarios[subject].service).has_fault_plan);
+            one.harm = harm_of(
+                *violation, !harness::engine_of(plan_.scenarios[subject].service).has_fault_plan);
         }
         return one;
     }
@@ -129,10 +129,11 @@ private:
                              return other.why == one.why && (!plan_.pr || other.also == one.also);
                          });
         // These fingerprints say too little, so the baseline must be asked about each seed.
-        const bool has_no_cause = !engine_of(plan_.scenarios[one.subject].service).has_fault_plan;
-        const bool vague = one.why.property
-                               ? !one.why.cause && !has_no_cause
-                               : lacks_place(one.evidence) || one.why.kind.starts_with("stuck");
+        const bool has_no_cause =
+            !harness::engine_of(plan_.scenarios[one.subject].service).has_fault_plan;
+        const bool vague = one.why.property ? !one.why.cause && !has_no_cause
+                                            : harness::lacks_place(one.evidence) ||
+                                                  one.why.kind.starts_with("stuck");
         if (same == report_.failures.end() ||
             (plan_.pr && one.stage == GateStage::Fresh && vague)) {
             report_.failures.push_back(std::move(one));
@@ -155,15 +156,17 @@ private:
 
 }  // namespace
 
-std::optional<Reason> reason_of(const std::vector<Fingerprint>& of_run,
+std::optional<Reason> reason_of(const std::vector<repro::Fingerprint>& of_run,
                                 const std::vector<KnownFailure>& known) {
-    const std::vector<Fingerprint> found = needing_entries(of_run);
+    const std::vector<repro::Fingerprint> found = needing_entries(of_run);
     if (found.empty()) return std::nullopt;
-    const auto is_new = [&](const Fingerprint& why) { return find_known(known, why) == nullptr; };
+    const auto is_new = [&](const repro::Fingerprint& why) {
+        return find_known(known, why) == nullptr;
+    };
     const auto first = std::find_if(found.begin(), found.end(), is_new);
     if (first == found.end()) return Reason{found.front(), {}};
     Reason reason{*first, {}};
-    for (const Fingerprint& why : found)
+    for (const repro::Fingerprint& why : found)
         if (why.property && why.property != first->property && is_new(why) &&
             std::ranges::count(reason.also, *why.property) == 0)
             reason.also.push_back(*why.property);
@@ -174,7 +177,7 @@ std::optional<Reason> reason_of(const std::vector<Fingerprint>& of_run,
 void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report,
                   const GateProgress& on_progress) {
     Reasons reasons(plan, known, report);
-    const auto tell = [&](const ExploreProgress& progress) {
+    const auto tell = [&](const harness::ExploreProgress& progress) {
         if (on_progress) on_progress("causes", progress);
     };
     reasons.sort(GateStage::Corpus, report.corpus, tell);
@@ -182,4 +185,4 @@ void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, 
     reasons.sort(GateStage::Fresh, report.further, tell);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -22,7 +22,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -51,10 +51,10 @@ constexpr std::uint64_t least_runs_of_one = 100;
 /// A user's program tests the service that it adds. Lockstep tests all but its models.
 bool is_own(const scenario::Scenario& scenario) {
     const std::string& service = scenario.service;
-    if (!own_workers().empty()) return true;  // the worker is tested, on any service
-    if (default_service() != "raft") return service == default_service();
-    const ServiceEntry* entry = find_service(service);
-    return entry == nullptr || entry->built_in_as.empty() || runs_own_code(scenario);
+    if (!harness::own_workers().empty()) return true;  // the worker is tested, on any service
+    if (harness::default_service() != "raft") return service == harness::default_service();
+    const harness::ServiceEntry* entry = harness::find_service(service);
+    return entry == nullptr || entry->built_in_as.empty() || harness::runs_own_code(scenario);
 }
 
 struct RunCost {
@@ -64,12 +64,12 @@ struct RunCost {
 auto members_of(RunCost& cost) {
     return std::tie(cost.microseconds, cost.probes);
 }
-using TimedRun = JobResult<RunCost>;
+using TimedRun = harness::JobResult<RunCost>;
 
 TimedRun timed_run(const scenario::Scenario& scenario, std::uint64_t seed) {
     const std::clock_t before = std::clock();
     const ProbeWatch probes;
-    Outcome outcome = judged_run(scenario, seed);
+    harness::Outcome outcome = harness::judged_run(scenario, seed);
     const std::int64_t time = std::int64_t{std::clock() - before} * 1'000'000 / CLOCKS_PER_SEC;
     return {RunCost{time, probes.reached()}, std::move(outcome)};
 }
@@ -100,7 +100,7 @@ SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed, std::uint6
 
 /// Without a fault plan, each seed draws its own moves. Such a scenario is a search of its own.
 bool draws_moves(const scenario::Scenario& scenario) {
-    return !engine_of(scenario.service).has_fault_plan;
+    return !harness::engine_of(scenario.service).has_fault_plan;
 }
 
 /// True if each seed has the same settings and faults, so that a further seed shows little.
@@ -120,8 +120,8 @@ class Sampler {
 public:
     Sampler(std::size_t subjects, std::uint64_t share_ppm) : share_(share_ppm), lowest_(subjects) {}
 
-    void offer(std::size_t subject, const Outcome& outcome) {
-        if (share_ == 0 || outcome.end == End::Crashed) return;
+    void offer(std::size_t subject, const harness::Outcome& outcome) {
+        if (share_ == 0 || outcome.end == harness::End::Crashed) return;
         const std::uint64_t draw = hash_words(outcome.seed, subject) % 1'000'000;
         const SampledRun run{subject, outcome.seed, outcome.digest, draw};
         if (draw < share_) picked_.push_back(run);
@@ -158,12 +158,12 @@ public:
         report_.min_seeds = plan_.min_seeds;
         report_.pr = plan_.pr;
         report_.budget = plan_.budget;
-        report_.probes = declared_probes();
+        report_.probes = harness::declared_probes();
         begin_batches();
         plan_stages();
         if (!plan_.has_failed) take_turns();
-        Settled settled = settle_demands();
-        report_.warnings = author_warnings(plan_.scenarios, report_.all);
+        harness::Settled settled = settle_demands();
+        report_.warnings = harness::author_warnings(plan_.scenarios, report_.all);
         count_searches();
         if (!report_.interrupted) run_twice();
         std::ranges::stable_sort(report_.service_times, std::greater(), &ServiceTime::time);
@@ -172,9 +172,9 @@ public:
     }
 
 private:
-    std::chrono::milliseconds elapsed() const { return time_since(begin_); }
-    ExplorePlan plan_until(int percent) const {
-        ExplorePlan plan;
+    std::chrono::milliseconds elapsed() const { return harness::time_since(begin_); }
+    harness::ExplorePlan plan_until(int percent) const {
+        harness::ExplorePlan plan;
         plan.jobs = plan_.jobs;
         plan.repeat_crashes = true;
         plan.budget = time_left(plan_, begin_, percent);
@@ -185,14 +185,15 @@ private:
     }
 
     void begin_batches() {
-        Batch& all = report_.all;
+        harness::Batch& all = report_.all;
         all.repeats = plan_.repeats;
         all.whole_catalogue = plan_.whole_catalogue;
         for (const scenario::Scenario& one : plan_.scenarios) {
-            const Origin origin =
-                origin_of(one, plan_.repeats[all.tallies.size()], plan_.has_names);
+            const harness::Origin origin =
+                harness::origin_of(one, plan_.repeats[all.tallies.size()], plan_.has_names);
             all.tallies.emplace_back(
-                one.name, without_measured_shares(demands_of(one, origin), one.name, plan_.rates));
+                one.name,
+                without_measured_shares(harness::demands_of(one, origin), one.name, plan_.rates));
             if (plan_.causes_decide) all.tallies.back().keep_all_failures();
         }
         report_.corpus = report_.fresh = report_.further = all;
@@ -201,10 +202,10 @@ private:
     struct Stage {
         std::string name;
         SeedOrder order;
-        Batch* batch;
+        harness::Batch* batch;
         bool needed = false;  ///< the gate is undecided without it
         /// For the seeds beyond GatePlan::seeds, which the report counts apart.
-        Exploration* extra = nullptr;
+        harness::Exploration* extra = nullptr;
         std::uint64_t* extra_failed = nullptr;
         bool comes_last = false;
         std::uint64_t done = 0;
@@ -401,21 +402,21 @@ private:
                                      : next.extra != nullptr;
     }
 
-    Settled settle_demands() {
-        FurtherRuns further{
+    harness::Settled settle_demands() {
+        harness::FurtherRuns further{
             .scenarios = plan_.scenarios,
             .workers = plan_until(100),
             .has_failed =
                 [&] { return plan_.has_failed || (failed_ && plan_.every_failure_blocks); },
             .on_run =
-                [&](std::size_t subject, const Outcome& outcome) {
+                [&](std::size_t subject, const harness::Outcome& outcome) {
                     ++report_.all.exploration.total;
                     count_run(report_.further.tallies[subject], subject, outcome);
                     tell_progress("further seeds");
                 }};
         if (plan_.budget.count() > 0) further.deadline = begin_ + plan_.budget;
-        Settled settled = settle(report_.all.tallies, &further);
-        report_.interrupted = report_.interrupted || StopSignals::caught();
+        harness::Settled settled = harness::settle(report_.all.tallies, &further);
+        report_.interrupted = report_.interrupted || harness::StopSignals::caught();
         return settled;
     }
 
@@ -461,8 +462,8 @@ private:
     }
 
     std::chrono::milliseconds time_for_causes() const {
-        const Totals sum = totals(report_.all);
-        if (sum.failed < Tally::failures_kept) return {};
+        const harness::Totals sum = harness::totals(report_.all);
+        if (sum.failed < harness::Tally::failures_kept) return {};
         return elapsed() * static_cast<std::int64_t>(runs_for_a_cause * sum.failed) /
                static_cast<std::int64_t>(sum.runs);
     }
@@ -470,21 +471,20 @@ private:
     /// Counts the runs of all stages together, so that the count never starts again.
     void tell_progress(const std::string& stage) const {
         if (!on_progress_) return;
-        on_progress_(stage, {totals(report_.all).runs, report_.all.exploration.total, 0, elapsed(),
-                             plan_.budget});
+        on_progress_(stage, {harness::totals(report_.all).runs, report_.all.exploration.total, 0,
+                             elapsed(), plan_.budget});
     }
 
-    void count_run(Tally& of_stage, std::size_t subject, const Outcome& outcome) {
+    void count_run(harness::Tally& of_stage, std::size_t subject, const harness::Outcome& outcome) {
         of_stage.add(outcome);
-        harness::count_run(report_.run_counts, plan_.scenarios, subject, of_stage.demands(),
-                           outcome);
+        gate::count_run(report_.run_counts, plan_.scenarios, subject, of_stage.demands(), outcome);
         sampler_.offer(subject, outcome);
         failed_ = failed_ || of_stage.failed() > 0;
     }
 
     void count_run(Stage& stage, std::size_t subject, const TimedRun& timed) {
-        const Outcome& outcome = timed.run;
-        Tally& tally = stage.batch->tallies[subject];
+        const harness::Outcome& outcome = timed.run;
+        harness::Tally& tally = stage.batch->tallies[subject];
         const std::uint64_t failed_before = tally.failed();
         count_run(tally, subject, outcome);
         report_.all.tallies[subject].add(outcome);
@@ -503,12 +503,12 @@ private:
         const SeedOrder& order = stage.order;
         const std::uint64_t first = stage.done;
         // The "seeds" of this exploration are the places in the order.
-        ExplorePlan plan = plan_until(seeds_until);
+        harness::ExplorePlan plan = plan_until(seeds_until);
         plan.first_seed = first;
         plan.seeds = runs;
         if (!stage.needed || plan_.min_random_runs > 0)
             plan.enough = [&] { return yields_to_failures(stage); };
-        Exploration ran = run_jobs<RunCost>(
+        harness::Exploration ran = harness::run_jobs<RunCost>(
             plan,
             [&](std::size_t, std::uint64_t place) {
                 return timed_run(plan_.scenarios[order[place].subject], order[place].seed);
@@ -518,11 +518,12 @@ private:
                 timed.run.seed = seed;
                 count_run(stage, subject, timed);
             },
-            [&](const ExploreProgress&) { tell_progress(stage.name); });
+            [&](const harness::ExploreProgress&) { tell_progress(stage.name); });
         const std::uint64_t done = stage.done - first;  // without the runs that came too late
         report_.interrupted = stage.batch->exploration.interrupted = ran.interrupted;
-        for (GivenUp& one : ran.given_up) one = {order[one.seed].subject, order[one.seed].seed};
-        for (Exploration* sum :
+        for (harness::GivenUp& one : ran.given_up)
+            one = {order[one.seed].subject, order[one.seed].seed};
+        for (harness::Exploration* sum :
              {&stage.batch->exploration, &report_.all.exploration, stage.extra}) {
             if (sum == nullptr) continue;
             sum->done += done;
@@ -541,18 +542,18 @@ private:
         report_.sampled = sample.size();
         if (sample.empty()) return;
         std::reverse(sample.begin(), sample.end());
-        ExplorePlan plan = plan_until(100);
+        harness::ExplorePlan plan = plan_until(100);
         plan.subjects = sample.size();
         plan.seeds = 1;
-        run_jobs<RunCost>(
+        harness::run_jobs<RunCost>(
             plan,
             [&](std::size_t subject, std::uint64_t) {
                 const SampledRun& again = sample[subject];
-                const HeapNoise noise(hash_words(again.seed, subject));
+                const harness::HeapNoise noise(hash_words(again.seed, subject));
                 return timed_run(plan_.scenarios[again.subject], again.seed);
             },
             [&](std::size_t subject, const TimedRun& timed) {
-                const Outcome& outcome = timed.run;
+                const harness::Outcome& outcome = timed.run;
                 const SampledRun& first = sample[subject];
                 ++report_.ran_twice;
                 if (timed.value) count_time(first.subject, *timed.value);
@@ -562,7 +563,7 @@ private:
                     report_.differing.push_back(
                         {first.subject, first.seed, first.digest, outcome.digest});
             },
-            [&](const ExploreProgress& progress) {
+            [&](const harness::ExploreProgress& progress) {
                 if (on_progress_) on_progress_("second runs", progress);
             });
     }
@@ -595,7 +596,8 @@ std::uint64_t usual_random_runs(const GatePlan& plan) {
 
 std::chrono::milliseconds time_left(const GatePlan& plan, Clock::time_point begin, int percent) {
     if (plan.budget.count() == 0) return plan.budget;
-    return std::max(plan.budget * percent / 100 - time_since(begin), std::chrono::milliseconds(1));
+    return std::max(plan.budget * percent / 100 - harness::time_since(begin),
+                    std::chrono::milliseconds(1));
 }
 
 GateReport run_corpus_and_fresh(const GatePlan& plan, Clock::time_point begin,
@@ -603,4 +605,4 @@ GateReport run_corpus_and_fresh(const GatePlan& plan, Clock::time_point begin,
     return GateRunner(plan, begin, on_progress).go();
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 struct GatePlan {
     std::vector<scenario::Scenario> scenarios;
-    std::vector<Repeat> repeats;  ///< how to reproduce the runs of each scenario
+    std::vector<harness::Repeat> repeats;  ///< how to reproduce the runs of each scenario
     bool whole_catalogue = false;
     std::string base;
     std::uint64_t corpus = 20;  ///< runs seeds 1, 2, ... of each scenario
@@ -60,7 +60,7 @@ std::chrono::milliseconds time_left(const GatePlan& plan,
 
 /// Called a few times a second. `what` is "corpus", "fresh seeds", "swarm seeds", "adversary",
 /// "second runs" or "causes". The first four share one count of runs.
-using GateProgress = std::function<void(const std::string& what, const ExploreProgress&)>;
+using GateProgress = std::function<void(const std::string& what, const harness::ExploreProgress&)>;
 
 /// Runs the corpus and fresh seeds in turns, then a sample of both a second time, within the
 /// budget. The report does not yet contain the regressions, the reasons of failures, and the
@@ -69,13 +69,13 @@ GateReport run_corpus_and_fresh(const GatePlan& plan, std::chrono::steady_clock:
                                 const GateProgress& on_progress);
 
 struct Reason {
-    Fingerprint why;
+    repro::Fingerprint why;
     std::vector<properties::PropertyId> also;
 };
 /// Returns why a run failed, given everything that was found in it. The reason is the first
 /// fingerprint that is not known; `also` lists the other unknown ones. If all are known, the reason
 /// is the first one. Returns std::nullopt if nothing was found.
-std::optional<Reason> reason_of(const std::vector<Fingerprint>& of_run,
+std::optional<Reason> reason_of(const std::vector<repro::Fingerprint>& of_run,
                                 const std::vector<KnownFailure>& known);
 
 /// Runs failing seeds again to find out why they fail, and groups them by reason. A failure in
@@ -87,4 +87,4 @@ std::optional<Reason> reason_of(const std::vector<Fingerprint>& of_run,
 void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report,
                   const GateProgress& on_progress = {});
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -13,20 +13,20 @@
 #include <algorithm>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 std::string harm_and_evidence(const GateFailure& one) {
     return one.harm.empty() ? one.evidence : one.harm + ": " + one.evidence;
 }
 
-const char* headline(ExitCode code) {
+const char* headline(harness::ExitCode code) {
     switch (code) {
-        case ExitCode::AsExpected:
+        case harness::ExitCode::AsExpected:
             return "passed";
-        case ExitCode::Violated:
+        case harness::ExitCode::Violated:
             return "**failed**";
-        case ExitCode::Undecided:
+        case harness::ExitCode::Undecided:
             return "**undecided**";
         default:
             return "**inconclusive**: the reasons are at the end";
@@ -67,28 +67,31 @@ std::string failures_table(const GateReport& report) {
         "|---|---|---|---|---|---|---|\n";
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
-        std::string note = one.known.empty() ? "" : markdown_escaped(one.known);
+        std::string note = one.known.empty() ? "" : text::markdown_escaped(one.known);
         if (!one.also.empty())
-            note += (note.empty() ? "" : "; ") + markdown_escaped("also " + also_text(one));
+            note += (note.empty() ? "" : "; ") + text::markdown_escaped("also " + also_text(one));
         if (const auto words = baseline_words(one); !words.empty())
-            note += (note.empty() ? "" : "; ") + markdown_escaped(words);
-        out += markdown_row(
-            {std::string(to_string(one.standing)), markdown_escaped(joined(distinct.scenarios)),
-             fmt::format("{} ({})", one.seed, to_string(one.stage)), grouped(distinct.runs),
-             markdown_code(to_string(one.why)), markdown_escaped(harm_and_evidence(one)), note});
+            note += (note.empty() ? "" : "; ") + text::markdown_escaped(words);
+        out += text::markdown_row({std::string(to_string(one.standing)),
+                                   text::markdown_escaped(joined(distinct.scenarios)),
+                                   fmt::format("{} ({})", one.seed, to_string(one.stage)),
+                                   text::grouped(distinct.runs),
+                                   text::markdown_code(repro::to_string(one.why)),
+                                   text::markdown_escaped(harm_and_evidence(one)), note});
     }
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
-        out += fmt::format("\n    # reproduce\n    {}\n", printable(one.again));
+        out += fmt::format("\n    # reproduce\n    {}\n", text::printable(one.again));
         if (const std::string needs = reproduce_needs(report, one); !needs.empty())
-            out += fmt::format("    # {}\n", printable(needs));
+            out += fmt::format("    # {}\n", text::printable(needs));
         if (!one.repro.empty())
-            out +=
-                fmt::format("    # its repro, a file that the gate has written\n    {} replay {}\n",
-                            program_word(program_name()), shell_path(one.repro));
+            out += fmt::format(
+                "    # its repro, a file that the gate has written\n    {} replay {}\n",
+                text::program_word(harness::program_name()), text::shell_path(one.repro));
         if (one.report.empty()) continue;
-        out += fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n",
-                           escaped(to_string(one.why)), markdown_block(one.report));
+        out +=
+            fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n",
+                        text::escaped(repro::to_string(one.why)), text::markdown_block(one.report));
     }
     return out;
 }
@@ -97,8 +100,9 @@ std::string regressions_table(const GateReport& report) {
     std::string rows;
     for (const GateRegression& one : report.regressions) {
         if (one.result == GateRegression::Result::Held || !has_result(one)) continue;
-        rows += markdown_row({markdown_code(one.file), std::string(to_string(one.result)),
-                              markdown_code(to_string(one.was))});
+        rows +=
+            text::markdown_row({text::markdown_code(one.file), std::string(to_string(one.result)),
+                                text::markdown_code(repro::to_string(one.was))});
     }
     return rows.empty() ? "" : "\n### Regressions\n\n| file | now | was |\n|---|---|---|\n" + rows;
 }
@@ -106,7 +110,7 @@ std::string regressions_table(const GateReport& report) {
 std::string list(const char* title, const std::vector<std::string>& lines) {
     if (lines.empty()) return "";
     std::string out = fmt::format("\n### {}\n\n", title);
-    for (const auto& line : lines) out += "- " + markdown_escaped(line) + "\n";
+    for (const auto& line : lines) out += "- " + text::markdown_escaped(line) + "\n";
     return out;
 }
 
@@ -115,7 +119,7 @@ std::string unchecked_list(const GateReport& report) {
     if (all.empty()) return "";
     std::string out = fmt::format(
         "\n<details><summary>Demands that were not checked: {}</summary>\n\n", all.size());
-    for (const auto& line : all) out += "- " + markdown_escaped(line) + "\n";
+    for (const auto& line : all) out += "- " + text::markdown_escaped(line) + "\n";
     return out + "\n</details>\n";
 }
 
@@ -126,37 +130,38 @@ std::string gate_markdown(const GateReport& report) {
     const auto held = std::ranges::count(report.regressions, GateRegression::Result::Held,
                                          &GateRegression::result);
     std::string out =
-        fmt::format("## Lockstep gate: {}\n\n", headline(exit_code(verdict_of(report))));
+        fmt::format("## Lockstep gate: {}\n\n", headline(harness::exit_code(verdict_of(report))));
     for (const std::string& warning : report.unused_settings)
-        out += "**Warning:** " + markdown_escaped(warning) + "\n\n";
+        out += "**Warning:** " + text::markdown_escaped(warning) + "\n\n";
     if (const auto verdict = verdict_sentences(report); !verdict.empty())
-        out += markdown_block(joined(verdict, "\n") + "\n") + "\n";
+        out += text::markdown_block(joined(verdict, "\n") + "\n") + "\n";
     else
         for (const std::string& statement : report.design)
-            out += "**Design:** " + markdown_escaped(statement) + "\n\n";
+            out += "**Design:** " + text::markdown_escaped(statement) + "\n\n";
     std::string change;
-    for (const ResultLine& line : change_and_probe_lines(report, true))
-        change += fmt::format("- **{}:** {}\n", line.label, markdown_escaped(line.text));
+    for (const harness::ResultLine& line : change_and_probe_lines(report, true))
+        change += fmt::format("- **{}:** {}\n", line.label, text::markdown_escaped(line.text));
     if (!change.empty()) out += change + "\n";
     out += fmt::format("After {}.\n\n", runs_sentence(report));
     out += "| stage | runs | planned | failed |\n|---|---|---|---|\n";
     out += fmt::format("| regressions | {} | {} | {} |\n", replayed, report.regressions.size(),
                        replayed - held);
     for (const StageCount& stage : stage_counts(report))
-        out += fmt::format("| {} | {} | {} | {} |\n", stage.name, grouped(stage.runs),
-                           grouped(stage.planned), grouped(stage.failed));
+        out += fmt::format("| {} | {} | {} | {} |\n", stage.name, text::grouped(stage.runs),
+                           text::grouped(stage.planned), text::grouped(stage.failed));
     out += "\n";
     if (const std::string seeds = seeds_sentence(report.base, report.base_from); !seeds.empty())
-        out += fmt::format("Seeds: {}.\n", markdown_escaped(seeds));
+        out += fmt::format("Seeds: {}.\n", text::markdown_escaped(seeds));
     out += fmt::format("Repeated {} of {} sampled runs; {} had another result.\n",
-                       grouped(report.ran_twice), grouped(report.sampled), report.differing.size());
-    out += fmt::format("Random search: {}.\n", markdown_escaped(search_sentence(report)));
+                       text::grouped(report.ran_twice), text::grouped(report.sampled),
+                       report.differing.size());
+    out += fmt::format("Random search: {}.\n", text::markdown_escaped(search_sentence(report)));
     if (const std::string shares = shares_sentence(report); !shares.empty())
         out += fmt::format("Services: {}.\n", shares);
     out += failures_table(report) + regressions_table(report) + unchecked_list(report);
     out += list("Warnings", gate_warnings(report));
-    out += list("Undecided", verdict_of(report).texts(Status::Undecided));
-    return out + list("Inconclusive", verdict_of(report).texts(Status::Inconclusive));
+    out += list("Undecided", verdict_of(report).texts(harness::Status::Undecided));
+    return out + list("Inconclusive", verdict_of(report).texts(harness::Status::Inconclusive));
 }
 
 std::string gate_annotations(const GateReport& report) {
@@ -166,7 +171,7 @@ std::string gate_annotations(const GateReport& report) {
         const GateFailure& one = report.failures[distinct.shown];
         out += annotation(
             blocks(one.standing),
-            fmt::format("{} in {} ({})", to_string(one.why),
+            fmt::format("{} in {} ({})", repro::to_string(one.why),
                         report.all.tallies[one.subject].scenario(), to_string(one.standing)),
             fmt::format("{}\n{}", harm_and_evidence(one), one.again));
     }
@@ -177,26 +182,26 @@ std::string gate_annotations(const GateReport& report) {
                 one.evidence.empty() ? one.again : one.evidence + "\n" + one.again, one.file);
     const ChangedCode changed = report.change.changed.value_or(ChangedCode());
     for (const UnrunLines& lines : changed.never_ran)
-        out +=
-            fmt::format("::warning file={},line={},endLine={},title=never ran::{}\n",
-                        workflow_value(lines.file, true), lines.first, lines.last,
-                        workflow_value(fmt::format("No run of the gate executed {} in {}.",
-                                                   counted(lines.statements, "changed statement"),
-                                                   lines.function),
-                                       false));
+        out += fmt::format(
+            "::warning file={},line={},endLine={},title=never ran::{}\n",
+            workflow_value(lines.file, true), lines.first, lines.last,
+            workflow_value(
+                fmt::format("No run of the gate executed {} in {}.",
+                            text::counted(lines.statements, "changed statement"), lines.function),
+                false));
     for (const std::string& warning : report.unused_settings)
         out += annotation(false, "a setting has no effect", warning);
     for (const std::string& warning : fencing_warnings(report))
         out += annotation(false, "fencing was not put to the test", warning);
     for (const std::string& warning : report.warnings)
         out += annotation(false, "a scenario tests less than it says", warning);
-    for (const auto& line : verdict_of(report).texts(Status::Undecided))
+    for (const auto& line : verdict_of(report).texts(harness::Status::Undecided))
         out += annotation(true, "undecided", line);
-    const auto doubts = verdict_of(report).texts(Status::Inconclusive);
+    const auto doubts = verdict_of(report).texts(harness::Status::Inconclusive);
     constexpr std::size_t shown = 10;  // GitHub shows at most ten annotations for each step
     for (std::size_t i = 0; i < std::min(doubts.size(), shown); ++i)
         out += annotation(true, "inconclusive", doubts[i]);
     return out;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <string_view>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 std::string wall_text(std::chrono::milliseconds time) {
-    return time < std::chrono::minutes(1) ? span_text(milliseconds(time.count()))
-                                          : long_span_text(milliseconds(time.count()));
+    return time < std::chrono::minutes(1) ? text::span_text(milliseconds(time.count()))
+                                          : text::long_span_text(milliseconds(time.count()));
 }
 
 constexpr std::string_view mixed_runs = "mixed runs";
@@ -41,8 +41,8 @@ std::string why_it_ended(const GateReport& report) {
 }
 
 std::vector<StageCount> stage_counts(const GateReport& report) {
-    const Totals corpus = totals(report.corpus);
-    const Totals fresh = totals(report.fresh);
+    const harness::Totals corpus = harness::totals(report.corpus);
+    const harness::Totals fresh = harness::totals(report.fresh);
     const std::uint64_t scenarios = report.own_scenarios();
     std::vector<StageCount> stages{
         {"corpus", corpus.runs, report.corpus_seeds * scenarios, corpus.failed,
@@ -57,7 +57,7 @@ std::vector<StageCount> stage_counts(const GateReport& report) {
     if (report.swarm.total > 0)
         stages.push_back({"swarm seeds", report.swarm.done, report.swarm.total, report.swarm_failed,
                           report.swarm.out_of_time});
-    if (const Totals further = totals(report.further); further.runs > 0)
+    if (const harness::Totals further = harness::totals(report.further); further.runs > 0)
         stages.push_back({"further seeds", further.runs, further.runs, further.failed, false});
     if (const auto& mixed = report.change.upgrades; mixed && mixed->planned > 0)
         stages.insert(stages.begin(), {std::string(mixed_runs), mixed->runs, mixed->planned,
@@ -83,14 +83,14 @@ std::string runs_sentence(const GateReport& report) {
     const std::string why = is_whole ? "" : "; " + why_it_ended(report);
     if (verdict_of(report).has_failed())
         return fmt::format(
-            "{}: {} of {} failed{}{}", wall_text(report.elapsed), grouped(all.failed),
-            counted(all.runs, "run"),
+            "{}: {} of {} failed{}{}", wall_text(report.elapsed), text::grouped(all.failed),
+            text::counted(all.runs, "run"),
             std::ranges::any_of(report.regressions, failed)
                 ? all.failed > 0 ? ", and so did a regression" : ", but a regression did"
                 : "",
             why);
-    return fmt::format("{} of {} planned runs in {}{}", grouped(all.runs), grouped(all.planned),
-                       wall_text(report.elapsed), why);
+    return fmt::format("{} of {} planned runs in {}{}", text::grouped(all.runs),
+                       text::grouped(all.planned), wall_text(report.elapsed), why);
 }
 
 std::string seeds_sentence(const std::string& base, const std::string& base_from) {
@@ -99,9 +99,9 @@ std::string seeds_sentence(const std::string& base, const std::string& base_from
         return "the same as in every gate, because this folder has no git commit; for new ones, "
                "add "
                "--base with any new text";
-    if (base_from == "--base") return "chosen by --base " + shell_word(base);
+    if (base_from == "--base") return "chosen by --base " + text::shell_word(base);
     return fmt::format("new for this commit{}; to repeat them, add --base {}",
-                       base_from == "git" ? "" : " (" + base_from + ")", shell_word(base));
+                       base_from == "git" ? "" : " (" + base_from + ")", text::shell_word(base));
 }
 
 std::string regressions_sentence(const GateReport& report) {
@@ -135,10 +135,10 @@ std::string search_sentence(const GateReport& report) {
     std::string runs;
     for (const RandomSearch& search : report.searches) {
         random += search.time;
-        runs +=
-            fmt::format("{}{} {}of {}{}", runs.empty() ? "" : ", ", grouped(search.runs),
-                        runs.empty() ? "new runs " : "", search.name,
-                        search.least > 0 ? fmt::format(" ({} needed)", grouped(search.least)) : "");
+        runs += fmt::format(
+            "{}{} {}of {}{}", runs.empty() ? "" : ", ", text::grouped(search.runs),
+            runs.empty() ? "new runs " : "", search.name,
+            search.least > 0 ? fmt::format(" ({} needed)", text::grouped(search.least)) : "");
     }
     if (runs.empty()) return "none: no scenario draws random faults";
     return fmt::format("{}% of the processor time: {}", random * 100 / all, runs);
@@ -201,8 +201,8 @@ std::vector<std::string> failure_sentences(const GateReport& report) {
                                           ? " and " + distinct.scenarios.back()
                                           : fmt::format(" and {} other scenarios", others);
         lines.push_back(fmt::format("{}: {} in {}{} (seed {}){}", to_string(one.standing),
-                                    to_string(one.why),
-                                    counts ? counted(distinct.runs, "run") + " of " : "",
+                                    repro::to_string(one.why),
+                                    counts ? text::counted(distinct.runs, "run") + " of " : "",
                                     distinct.scenarios.front(), one.seed, elsewhere));
     }
     for (const GateRegression& one : report.regressions)
@@ -212,4 +212,4 @@ std::vector<std::string> failure_sentences(const GateReport& report) {
     return lines;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

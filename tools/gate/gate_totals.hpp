@@ -8,7 +8,7 @@
 #include <vector>
 
 /// The summary of a gate. Text, Markdown, JUnit and JSON all take their figures from here.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 struct StageCount {
     std::string name;
@@ -61,4 +61,4 @@ std::string reproduce_needs(const GateReport& report, const GateFailure& failure
 /// Returns one line for each distinct failure, and for each regression that failed.
 std::vector<std::string> failure_sentences(const GateReport& report);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -8,11 +8,11 @@
 #include <algorithm>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 using properties::PropertyId;
-using CaseResult = JunitCase::Result;
+using CaseResult = text::JunitCase::Result;
 
 /// A case lists this many failing seeds, and then only those of another kind.
 constexpr std::size_t seeds_listed = 20;
@@ -33,16 +33,17 @@ std::vector<std::string> groups() {
     return all;
 }
 
-std::string again(const Repeat& repeat, std::uint64_t seed) {
-    return fmt::format("  reproduce: {}\n", repeat_command(repeat, seed));
+std::string again(const harness::Repeat& repeat, std::uint64_t seed) {
+    return fmt::format("  reproduce: {}\n", harness::repeat_command(repeat, seed));
 }
 
 /// Decides which failures a case lists.
 class ListedSeeds {
 public:
-    explicit ListedSeeds(const Tally& tally) : first_of_kinds_(varied_failures(tally, 0)) {}
+    explicit ListedSeeds(const harness::Tally& tally)
+        : first_of_kinds_(harness::varied_failures(tally, 0)) {}
 
-    bool admit(const Failure& failure) {
+    bool admit(const harness::Failure& failure) {
         const bool listed = listed_ < seeds_listed ||
                             std::ranges::find(first_of_kinds_, &failure) != first_of_kinds_.end();
         ++(listed ? listed_ : left_out_);
@@ -53,19 +54,19 @@ public:
     }
 
 private:
-    std::vector<const Failure*> first_of_kinds_;
+    std::vector<const harness::Failure*> first_of_kinds_;
     std::size_t listed_ = 0;
     std::size_t left_out_ = 0;
 };
 
-JunitCase endings(const Batch& batch, std::size_t subject) {
-    const Tally& tally = batch.tallies[subject];
-    JunitCase one;
+text::JunitCase endings(const harness::Batch& batch, std::size_t subject) {
+    const harness::Tally& tally = batch.tallies[subject];
+    text::JunitCase one;
     one.name = endings_name;
     ListedSeeds seeds(tally);
-    for (const Failure& failure : tally.failures()) {
-        if (failure.end == End::Finished) continue;
-        const std::string how = failure.end == End::Stuck ? "stuck" : "crashed";
+    for (const harness::Failure& failure : tally.failures()) {
+        if (failure.end == harness::End::Finished) continue;
+        const std::string how = failure.end == harness::End::Stuck ? "stuck" : "crashed";
         if (!seeds.admit(failure)) continue;
         const std::string line =
             fmt::format("seed {} {}: {}", failure.seed, how, failure.end_detail);
@@ -75,7 +76,7 @@ JunitCase endings(const Batch& batch, std::size_t subject) {
         one.result = CaseResult::Failed;
     }
     one.body += seeds.rest();
-    for (const GivenUp& seed : batch.exploration.given_up) {
+    for (const harness::GivenUp& seed : batch.exploration.given_up) {
         if (seed.subject != subject) continue;
         const std::string line =
             fmt::format("seed {} had no result within the time limit", seed.seed);
@@ -84,8 +85,8 @@ JunitCase endings(const Batch& batch, std::size_t subject) {
         if (one.result == CaseResult::Passed) one.result = CaseResult::Error;
         if (one.kind.empty()) one.kind = "gave-up";
     }
-    for (const StrayCrash& crash : tally.stray_crashes()) {
-        const std::string line = stray_crash_text(crash);
+    for (const harness::StrayCrash& crash : tally.stray_crashes()) {
+        const std::string line = harness::stray_crash_text(crash);
         if (one.message.empty()) one.message = line;
         one.body += line + "\n";
         if (one.result == CaseResult::Passed) one.result = CaseResult::Error;
@@ -94,9 +95,10 @@ JunitCase endings(const Batch& batch, std::size_t subject) {
     return one;
 }
 
-JunitCase group_case(const Batch& batch, std::size_t subject, const std::string& group) {
-    const Tally& tally = batch.tallies[subject];
-    JunitCase one;
+text::JunitCase group_case(const harness::Batch& batch, std::size_t subject,
+                           const std::string& group) {
+    const harness::Tally& tally = batch.tallies[subject];
+    text::JunitCase one;
     one.name = group;
     std::uint64_t exercised = 0;
     for (const PropertyId id : properties::all_properties()) {
@@ -105,7 +107,7 @@ JunitCase group_case(const Batch& batch, std::size_t subject, const std::string&
         exercised += property.held + property.violated + property.excused;
     }
     ListedSeeds seeds(tally);
-    for (const Failure& failure : tally.failures())
+    for (const harness::Failure& failure : tally.failures())
         for (const auto& report : failure.violated) {
             if (group_of(report.id) != group) continue;
             const auto& property = properties::describe(report.id);
@@ -114,7 +116,7 @@ JunitCase group_case(const Batch& batch, std::size_t subject, const std::string&
             std::string line =
                 fmt::format("{} {}, seed {}", property.code, property.name, failure.seed);
             if (report.first)
-                line += fmt::format(", at {}: {}", seconds_text(report.first->at.ns),
+                line += fmt::format(", at {}: {}", text::seconds_text(report.first->at.ns),
                                     report.first->evidence);
             if (one.message.empty()) one.message = line;
             if (one.kind.empty()) one.kind = property.code;
@@ -122,10 +124,10 @@ JunitCase group_case(const Batch& batch, std::size_t subject, const std::string&
         }
     one.body += seeds.rest();
     // The suite's own case decides whether such a violation makes the result inconclusive.
-    for (const DoubtfulKind& kind : tally.doubtful())
+    for (const harness::DoubtfulKind& kind : tally.doubtful())
         if (one.result == CaseResult::Passed && kind.fingerprint.starts_with(group + "-")) {
             one.result = CaseResult::Skipped;
-            one.message = doubt_text(kind, tally);
+            one.message = harness::doubt_text(kind, tally);
         }
     if (exercised == 0 && one.result == CaseResult::Passed) {
         one.result = CaseResult::Skipped;
@@ -136,15 +138,15 @@ JunitCase group_case(const Batch& batch, std::size_t subject, const std::string&
 
 /// Returns one entry for each scenario that violated the guarantee `id`. An entry describes the
 /// first violation, and gives the command that reproduces it.
-std::string broken_by(properties::PromiseId id, std::span<const Tally> tallies,
-                      std::span<const Repeat> repeats) {
+std::string broken_by(properties::PromiseId id, std::span<const harness::Tally> tallies,
+                      std::span<const harness::Repeat> repeats) {
     const auto is_part = [id](const properties::Report& report) {
         return report.first &&
                std::ranges::count(properties::named_promise(id).parts, report.id) > 0;
     };
     std::string text;
     for (std::size_t i = 0; i < tallies.size(); ++i)
-        for (const Failure& failure : tallies[i].failures()) {
+        for (const harness::Failure& failure : tallies[i].failures()) {
             const auto report = std::ranges::find_if(failure.violated, is_part);
             if (report == failure.violated.end()) continue;
             text += fmt::format("{} seed {}: {}\n{}", tallies[i].scenario(), failure.seed,
@@ -156,9 +158,10 @@ std::string broken_by(properties::PromiseId id, std::span<const Tally> tallies,
 
 }  // namespace
 
-JunitCase error_case(std::string name, const char* kind, const std::vector<std::string>& errors,
-                     const std::vector<std::string>& unchecked) {
-    JunitCase one;
+text::JunitCase error_case(std::string name, const char* kind,
+                           const std::vector<std::string>& errors,
+                           const std::vector<std::string>& unchecked) {
+    text::JunitCase one;
     one.name = std::move(name);
     for (const auto& demand : unchecked) one.body += "not checked: " + demand + "\n";
     if (errors.empty()) return one;
@@ -169,21 +172,22 @@ JunitCase error_case(std::string name, const char* kind, const std::vector<std::
     return one;
 }
 
-JunitSuite promise_suite(std::span<const Tally> tallies, std::span<const Repeat> repeats,
-                         bool of_worker) {
-    JunitSuite suite{"promises", {}};
-    for (const PromiseLine& line : promise_lines(tallies, of_worker)) {
-        JunitCase& one = suite.cases.emplace_back();
+text::JunitSuite promise_suite(std::span<const harness::Tally> tallies,
+                               std::span<const harness::Repeat> repeats, bool of_worker) {
+    text::JunitSuite suite{"promises", {}};
+    for (const harness::PromiseLine& line : harness::promise_lines(tallies, of_worker)) {
+        text::JunitCase& one = suite.cases.emplace_back();
         one.name = properties::named_promise(line.id).words;
-        one.message = fmt::format("{}: {}", word_for(line.result), line.text);
+        one.message = fmt::format("{}: {}", harness::word_for(line.result), line.text);
         one.body = one.message + "\n";
         if (line.has_failed) {
             one.result = CaseResult::Failed;
             one.kind = "broken";
             one.body += broken_by(line.id, tallies, repeats);
-        } else if (line.result != PromiseResult::Held) {
+        } else if (line.result != harness::PromiseResult::Held) {
             one.result = CaseResult::Skipped;
-            if (line.result == PromiseResult::Broken) one.message += ", as the scenario intends";
+            if (line.result == harness::PromiseResult::Broken)
+                one.message += ", as the scenario intends";
         }
     }
     return suite;
@@ -193,10 +197,10 @@ std::string junit_case_of(const std::optional<PropertyId>& property) {
     return property ? group_of(*property) : endings_name;
 }
 
-std::vector<JunitSuite> junit_suites(const Batch& batch) {
-    std::vector<JunitSuite> suites;
+std::vector<text::JunitSuite> junit_suites(const harness::Batch& batch) {
+    std::vector<text::JunitSuite> suites;
     for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
-        JunitSuite suite{batch.tallies[i].scenario(), {}};
+        text::JunitSuite suite{batch.tallies[i].scenario(), {}};
         suite.cases.push_back(endings(batch, i));
         for (const auto& group : groups()) suite.cases.push_back(group_case(batch, i, group));
         suites.push_back(std::move(suite));
@@ -204,17 +208,19 @@ std::vector<JunitSuite> junit_suites(const Batch& batch) {
     return suites;
 }
 
-std::string batch_junit(const SettledBatch& batch) {
+std::string batch_junit(const harness::SettledBatch& batch) {
     auto suites = junit_suites(batch);
     for (std::size_t i = 0; i < suites.size() && !batch.shard; ++i)
-        suites[i].cases.push_back(error_case(demands_name, "untrustworthy", doubts_of(batch, i),
+        suites[i].cases.push_back(error_case(demands_name, "untrustworthy",
+                                             harness::doubts_of(batch, i),
                                              batch.settled.not_checked(i)));
     suites.insert(suites.begin(), promise_suite(batch.tallies, batch.repeats, false));
     if (!batch.shard)
-        suites.push_back({"all scenarios",
-                          {error_case(demands_name, "untrustworthy",
-                                      verdict_of(batch).texts(Status::Undecided))}});
-    return junit_text("lockstep", suites);
+        suites.push_back(
+            {"all scenarios",
+             {error_case(demands_name, "untrustworthy",
+                         harness::verdict_of(batch).texts(harness::Status::Undecided))}});
+    return text::junit_text("lockstep", suites);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Returns the name of the test case that reports violations of the property. If there is no
 /// property, returns the name of the test case for how the runs ended.
@@ -17,16 +17,17 @@ std::string junit_case_of(const std::optional<properties::PropertyId>& property)
 /// Returns one suite for each scenario. Each suite has a case for how the runs ended, a case for
 /// each group of properties ("LOCK"). Failures contain their evidence and the commands that
 /// reproduce them. A group that no run exercised is skipped.
-std::vector<JunitSuite> junit_suites(const Batch& batch);
+std::vector<text::JunitSuite> junit_suites(const harness::Batch& batch);
 /// Returns a JUnit suite with one test case for each guarantee, such as "no lost grant".
 /// `repeats[i]` has the command-line arguments that reproduce the runs in `tallies[i]`.
-JunitSuite promise_suite(std::span<const Tally> tallies, std::span<const Repeat> repeats,
-                         bool of_worker);
+text::JunitSuite promise_suite(std::span<const harness::Tally> tallies,
+                               std::span<const harness::Repeat> repeats, bool of_worker);
 /// Returns a case that passes if there are no `errors`.
-JunitCase error_case(std::string name, const char* kind, const std::vector<std::string>& errors,
-                     const std::vector<std::string>& unchecked = {});
+text::JunitCase error_case(std::string name, const char* kind,
+                           const std::vector<std::string>& errors,
+                           const std::vector<std::string>& unchecked = {});
 
 /// Adds the promises, and a case for the demands of each scenario. Doubts are errors.
-std::string batch_junit(const SettledBatch& batch);
+std::string batch_junit(const harness::SettledBatch& batch);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 constexpr std::string_view expected_fingerprint =
@@ -69,7 +69,7 @@ struct Header {
 };
 std::vector<Header> headers_in(const std::string& path) {
     std::vector<Header> all;
-    const auto text = data::read_document(path);
+    const auto text = input::read_document(path);
     if (!text) return all;  // load_settings has reported the error
     std::istringstream in(text.value());
     int number = 0;
@@ -122,7 +122,7 @@ Result<std::vector<KnownFailure>> load_known(const std::string& path) {
     std::vector<KnownFailure> all;
     // Each table is an entry of its own, even if two releases' names stand for one fingerprint.
     std::map<std::string, std::size_t> places;
-    const auto entry_for = [&](const std::string& name, const Fingerprint& fingerprint,
+    const auto entry_for = [&](const std::string& name, const repro::Fingerprint& fingerprint,
                                int line) -> KnownFailure& {
         const auto [place, is_new] = places.emplace(name, all.size());
         if (is_new)
@@ -139,21 +139,21 @@ Result<std::vector<KnownFailure>> load_known(const std::string& path) {
                 fmt::format("found the key '{}' outside of a table. For the name of the table, {}",
                             key, expected_fingerprint));
         const std::string name = key.substr(0, dot);
-        const auto fingerprint = parse_fingerprint(name);
+        const auto fingerprint = repro::parse_fingerprint(name);
         if (!fingerprint) return no_fingerprint(name, path, setting.line);
         KnownFailure& known = entry_for(name, *fingerprint, setting.line);
         const std::string why = take(known, key.substr(dot + 1), setting);
         if (!why.empty()) return refuse(fmt::format("{}: {}", name, why));
     }
     for (const Header& header : headers_in(path)) {
-        const auto fingerprint = parse_fingerprint(header.name);
+        const auto fingerprint = repro::parse_fingerprint(header.name);
         if (!fingerprint) return no_fingerprint(header.name, path, header.line);
         entry_for(header.name, *fingerprint, header.line);
     }
     for (const KnownFailure& known : all)
         if (const std::string lacks = lacking(known); !lacks.empty())
             return Error{fmt::format("{}: '{}' is missing; expected link, owner and expires",
-                                     to_string(known.fingerprint), lacks),
+                                     repro::to_string(known.fingerprint), lacks),
                          path, known.line};
     return all;
 }
@@ -174,7 +174,7 @@ std::vector<KnownFailure> known_in(std::vector<KnownFailure> known, const std::s
     std::erase_if(known, [&](const KnownFailure& one) {
         const auto is_it = [&](const std::string& word) {
             std::error_code missing;
-            return word == name || word == source_of_mixed(name) || word == path ||
+            return word == name || word == harness::source_of_mixed(name) || word == path ||
                    fs::equivalent(fs::path(one.folder) / word, path, missing);
         };
         return !one.scenarios.empty() && std::ranges::none_of(one.scenarios, is_it);
@@ -182,10 +182,10 @@ std::vector<KnownFailure> known_in(std::vector<KnownFailure> known, const std::s
     return known;
 }
 
-std::vector<Fingerprint> needing_entries(const std::vector<Fingerprint>& of_run) {
-    std::vector<Fingerprint> all;
-    for (const Fingerprint& why : of_run) {
-        const auto is_same_outage = [&](const Fingerprint& earlier) {
+std::vector<repro::Fingerprint> needing_entries(const std::vector<repro::Fingerprint>& of_run) {
+    std::vector<repro::Fingerprint> all;
+    for (const repro::Fingerprint& why : of_run) {
+        const auto is_same_outage = [&](const repro::Fingerprint& earlier) {
             return why.property == properties::PropertyId::Avail1 &&
                    earlier.property == why.property && earlier.cause == why.cause;
         };
@@ -195,16 +195,17 @@ std::vector<Fingerprint> needing_entries(const std::vector<Fingerprint>& of_run)
 }
 
 const KnownFailure* find_known(const std::vector<KnownFailure>& known,
-                               const Fingerprint& fingerprint) {
+                               const repro::Fingerprint& fingerprint) {
     // An entry with a cause wins over one without. Of equal entries, the later date wins.
     const auto rank = [](const KnownFailure& one) {
         return std::pair(one.fingerprint.cause.has_value(), one.expires);
     };
     const KnownFailure* best = nullptr;
     for (const KnownFailure& one : known)
-        if (covers(one.fingerprint, fingerprint) && (best == nullptr || rank(one) > rank(*best)))
+        if (repro::covers(one.fingerprint, fingerprint) &&
+            (best == nullptr || rank(one) > rank(*best)))
             best = &one;
     return best;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// A calendar date, as year x 10,000 + month x 100 + day: 20261231.
 using Day = int;
@@ -16,7 +16,7 @@ std::string day_text(Day day);
 
 /// A known failure, which passes until its expiry date.
 struct KnownFailure {
-    Fingerprint fingerprint;
+    repro::Fingerprint fingerprint;
     std::string link;   ///< where the failure is being worked on
     std::string owner;  ///< who works on the failure
     Day expires = 0;    ///< the last day on which the failure passes
@@ -48,10 +48,10 @@ std::vector<KnownFailure> known_in(std::vector<KnownFailure> known, const std::s
                                    const std::string& path = "");
 /// Returns the failures of a run that each need an entry. The kinds of AVAIL-1 only say which call
 /// met an outage, so its first kind stands for the others with the same fault class.
-std::vector<Fingerprint> needing_entries(const std::vector<Fingerprint>& of_run);
+std::vector<repro::Fingerprint> needing_entries(const std::vector<repro::Fingerprint>& of_run);
 /// Returns the known failure with this fingerprint, or null. An entry without a cause stands for
 /// failures with any cause. An entry with the same cause comes before it.
 const KnownFailure* find_known(const std::vector<KnownFailure>& known,
-                               const Fingerprint& fingerprint);
+                               const repro::Fingerprint& fingerprint);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

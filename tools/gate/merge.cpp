@@ -13,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 namespace fs = std::filesystem;
@@ -44,13 +44,13 @@ Result<std::vector<StoredResults>> open_all(const std::vector<std::string>& dire
     return all;
 }
 
-ExplorationIdentity whole(ExplorationIdentity identity) {
+harness::ExplorationIdentity whole(harness::ExplorationIdentity identity) {
     identity.shard.reset();
     return identity;
 }
 
-Shard shard_of(const StoredResults& results) {
-    return results.identity().shard.value_or(Shard{});
+harness::Shard shard_of(const StoredResults& results) {
+    return results.identity().shard.value_or(harness::Shard{});
 }
 
 std::optional<Error> different(const StoredResults& first, const StoredResults& other) {
@@ -62,20 +62,21 @@ std::optional<Error> different(const StoredResults& first, const StoredResults& 
                                  first.directory(), difference),
                      other.directory()};
     if (shard_of(first).count != shard_of(other).count)
-        return Error{
-            fmt::format("is part {}, but {} is part {}; only parts of one exploration "
-                        "can be merged",
-                        to_string(shard_of(other)), first.directory(), to_string(shard_of(first))),
-            other.directory()};
+        return Error{fmt::format("is part {}, but {} is part {}; only parts of one exploration "
+                                 "can be merged",
+                                 harness::to_string(shard_of(other)), first.directory(),
+                                 harness::to_string(shard_of(first))),
+                     other.directory()};
     return std::nullopt;
 }
 
 std::optional<Error> overlap(const std::vector<StoredResults>& sorted) {
     for (std::size_t i = 1; i < sorted.size(); ++i)
         if (shard_of(sorted[i - 1]) == shard_of(sorted[i]))
-            return Error{fmt::format("part {} is also in {}; name only one of the two",
-                                     to_string(shard_of(sorted[i])), sorted[i - 1].directory()),
-                         sorted[i].directory()};
+            return Error{
+                fmt::format("part {} is also in {}; name only one of the two",
+                            harness::to_string(shard_of(sorted[i])), sorted[i - 1].directory()),
+                sorted[i].directory()};
     return std::nullopt;
 }
 
@@ -91,7 +92,8 @@ std::string missing_shards(const std::vector<StoredResults>& sorted) {
             continue;
         }
         ++missing;
-        if (shown++ < 10) list += (list.empty() ? "" : ", ") + to_string(Shard{index, count});
+        if (shown++ < 10)
+            list += (list.empty() ? "" : ", ") + harness::to_string(harness::Shard{index, count});
     }
     if (missing > 10) list += fmt::format(" and {} more", missing - 10);
     return list;
@@ -106,41 +108,45 @@ std::optional<Error> unfinished(const std::vector<StoredResults>& sorted) {
     for (const auto& results : sorted) {
         if (results.missing() == 0) continue;
         const std::string what = results.identity().shard
-                                     ? "part " + to_string(*results.identity().shard)
+                                     ? "part " + harness::to_string(*results.identity().shard)
                                      : "the exploration";
-        return Error{
-            fmt::format(
-                "{} is not finished: {} of {} runs are missing. To continue it, "
-                "type `{}`{}. To merge the existing results, add --partial",
-                what, grouped(results.missing()), grouped(results.missing() + results.finished()),
-                results.command_that_finishes(),
-                results.identity().build == build_id() ? "" : " with the program that began it"),
-            results.directory()};
+        return Error{fmt::format("{} is not finished: {} of {} runs are missing. To continue it, "
+                                 "type `{}`{}. To merge the existing results, add --partial",
+                                 what, text::grouped(results.missing()),
+                                 text::grouped(results.missing() + results.finished()),
+                                 results.command_that_finishes(),
+                                 results.identity().build == harness::build_id()
+                                     ? ""
+                                     : " with the program that began it"),
+                     results.directory()};
     }
     return std::nullopt;
 }
 
 /// Up to layout 9, results had no list of demands. Returns the one by which their release judged
 /// them, so that they keep their exit code.
-Demands migrated_demands(const Tally& tally, const Repeat& repeat, const std::string& text) {
+harness::Demands migrated_demands(const harness::Tally& tally, const harness::Repeat& repeat,
+                                  const std::string& text) {
     const auto parsed = scenario::parse_scenario(text, repeat.scenario);
     const bool was_reviewed = !text.empty() && parsed && !parsed.value().repro &&
-                              (is_scenario_path(repeat.scenario) || !repeat.sets.empty() ||
+                              (harness::is_scenario_path(repeat.scenario) || !repeat.sets.empty() ||
                                !parsed.value().workload.worker.empty());
-    Demands demands = was_reviewed ? with_list(tally.demands(), parsed.value(), Origin::Lockstep)
-                                   : with_list(tally.demands(), {}, Origin::Borrowed);
-    std::erase_if(demands.list, [&](const Demand& demand) {
+    harness::Demands demands =
+        was_reviewed
+            ? harness::with_list(tally.demands(), parsed.value(), harness::Origin::Lockstep)
+            : harness::with_list(tally.demands(), {}, harness::Origin::Borrowed);
+    std::erase_if(demands.list, [&](const harness::Demand& demand) {
         using enum DemandKind;
         return std::ranges::contains(
                    std::array{RandomKind, Operations, Survival, WaitLimit, WorkLimit},
                    demand.kind) ||
-               (demand.kind == Share && tally.runs() < runs_for_a_share);
+               (demand.kind == Share && tally.runs() < harness::runs_for_a_share);
     });
     for (const auto& [kind, fault] : tally.faults())
-        if (fault.planned >= enough_to_see &&
+        if (fault.planned >= harness::enough_to_see &&
             !(was_reviewed &&
-              std::ranges::contains(tally.written_faults(), kind, &FaultCount::kind)))
-            demands.list.push_back({DemandKind::RandomKind, kind});
+              std::ranges::contains(tally.written_faults(), kind, &harness::FaultCount::kind)))
+            demands.list.push_back({harness::DemandKind::RandomKind, kind});
     demands.not_checked.emplace_back(
         "effects of faults, rivals, limits and small shares (results from before 0.12.0)");
     return demands;
@@ -149,7 +155,7 @@ Demands migrated_demands(const Tally& tally, const Repeat& repeat, const std::st
 /// Passes on the runs of all parts, one subject after another.
 std::optional<Error> replay_all(
     const std::vector<StoredResults>& sorted,
-    const std::function<void(std::size_t, const Outcome&, bool)>& take) {
+    const std::function<void(std::size_t, const harness::Outcome&, bool)>& take) {
     for (std::size_t subject = 0; subject < sorted.front().about().repeats.size(); ++subject)
         for (const auto& results : sorted)
             if (!results.replay(subject, std::bind_front(take, subject)))
@@ -164,21 +170,20 @@ std::optional<Error> store_merged(const std::vector<StoredResults>& sorted, cons
                                   const std::string& out) {
     if (std::error_code code; fs::exists(fs::path(out) / "results", code))
         return Error{"this directory already contains results; choose another one with --out", out};
-    const std::vector<Tally>& tallies = merged.batch.tallies;
-    ExplorationAbout about = sorted.front().about();
-    std::ranges::transform(tallies, about.demands.begin(), &Tally::demands);
-    const auto opened = ExploreStore::open(out, merged.identity, encode(about));
+    const std::vector<harness::Tally>& tallies = merged.batch.tallies;
+    harness::ExplorationAbout about = sorted.front().about();
+    std::ranges::transform(tallies, about.demands.begin(), &harness::Tally::demands);
+    const auto opened = harness::ExploreStore::open(out, merged.identity, harness::encode(about));
     if (!opened) return opened.error();
-    ExploreStore& store = *opened.value().store;
+    harness::ExploreStore& store = *opened.value().store;
     if (auto error =
-            replay_all(sorted, [&](std::size_t subject, const Outcome& run, bool is_further) {
-                store.keep(subject, run, is_further);
-            }))
+            replay_all(sorted, [&](std::size_t subject, const harness::Outcome& run,
+                                   bool is_further) { store.keep(subject, run, is_further); }))
         return error;
     for (std::size_t i = 0; i < tallies.size(); ++i) store.keep(i, tallies[i].trials().faults);
-    store.finish(
-        merged.missing == 0 ? ExploreStore::Ending::Complete : ExploreStore::Ending::Stopped,
-        merged.batch.exploration.elapsed);
+    store.finish(merged.missing == 0 ? harness::ExploreStore::Ending::Complete
+                                     : harness::ExploreStore::Ending::Stopped,
+                 merged.batch.exploration.elapsed);
     if (store.trouble().empty()) return std::nullopt;
     return Error{fmt::format("--out: {}", store.trouble()), {}};
 }
@@ -201,25 +206,25 @@ Result<Merged> merge(const std::vector<std::string>& directories, const MergeOpt
 
     Merged merged;
     merged.identity = whole(first.identity());
-    Batch& batch = merged.batch;
+    harness::Batch& batch = merged.batch;
     batch.whole_catalogue = first.about().whole_catalogue;
     batch.repeats = first.about().repeats;
     merged.texts = first.about().texts;
     for (std::size_t i = 0; i < batch.repeats.size(); ++i)
         batch.tallies.emplace_back(merged.identity.scenarios[i].first, first.about().demands[i]);
     if (const auto error =
-            replay_all(sorted, [&](std::size_t i, const Outcome& run, bool is_further) {
+            replay_all(sorted, [&](std::size_t i, const harness::Outcome& run, bool is_further) {
                 is_further ? batch.tallies[i].add_further(run) : batch.tallies[i].add(run);
             }))
         return *error;
     for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
-        Tally& tally = batch.tallies[i];
+        harness::Tally& tally = batch.tallies[i];
         for (const auto& results : sorted) tally.trials().add(results.trials(i));
         tally.trials().next_run = tally.sample().size();
-        if (first.layout() < ResultsLayout::Tenth)
+        if (first.layout() < harness::ResultsLayout::Tenth)
             tally.set_demands(migrated_demands(tally, batch.repeats[i], merged.texts[i]));
     }
-    Exploration& exploration = batch.exploration;
+    harness::Exploration& exploration = batch.exploration;
     exploration.total = merged.identity.seeds * batch.tallies.size();
     bool all_out_of_time = true;
     for (const auto& results : sorted) {
@@ -237,4 +242,4 @@ Result<Merged> merge(const std::vector<std::string>& directories, const MergeOpt
     return merged;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

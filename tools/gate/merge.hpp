@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 struct MergeOptions {
     /// Merges the results even if runs are missing. Otherwise missing runs are an error.
@@ -19,8 +19,8 @@ struct MergeOptions {
 };
 
 struct Merged {
-    Batch batch;
-    ExplorationIdentity identity;  ///< the identity of the whole exploration
+    harness::Batch batch;
+    harness::ExplorationIdentity identity;  ///< the identity of the whole exploration
     std::uint64_t missing = 0;
     std::vector<std::string> texts;  ///< see ExplorationAbout
 };
@@ -32,4 +32,4 @@ struct Merged {
 /// unfinished shard is an error, too.
 Result<Merged> merge(const std::vector<std::string>& directories, const MergeOptions& options = {});
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

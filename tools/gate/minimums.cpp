@@ -10,12 +10,12 @@
 #include <sstream>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 constexpr std::array<std::string_view, 4> feat_names{"mark", "fault", "violation", "judged"};
 
-std::uint64_t hits_in(const Tally& tally, Feat feat, const std::string& name) {
+std::uint64_t hits_in(const harness::Tally& tally, Feat feat, const std::string& name) {
     switch (feat) {
         case Feat::Mark:
             return tally.runs_with_mark(name);
@@ -38,7 +38,7 @@ std::uint64_t hits_in(const Tally& tally, Feat feat, const std::string& name) {
 
 /// Returns the number of runs that must judge the property, as the scenario itself demands. The
 /// gate never demands more.
-std::uint64_t share_of(const Tally& tally, const Minimum& minimum) {
+std::uint64_t share_of(const harness::Tally& tally, const Minimum& minimum) {
     for (const auto& [id, share] : tally.demands().minimum_share)
         if (properties::code_of(id) == minimum.name)
             return (minimum.runs * static_cast<std::uint64_t>(share.value) + 999'999) / 1'000'000;
@@ -49,7 +49,7 @@ std::uint64_t share_of(const Tally& tally, const Minimum& minimum) {
 /// equal.
 using LowerBounds = std::map<std::pair<std::uint64_t, std::uint64_t>, double>;
 
-Minimum minimum_of(const Tally& tally, const Rate& rate, LowerBounds& bounds) {
+Minimum minimum_of(const harness::Tally& tally, const Rate& rate, LowerBounds& bounds) {
     const auto [bound, is_new] = bounds.try_emplace({rate.hits, rate.runs});
     if (is_new) bound->second = rate_at_least(rate.hits, rate.runs, rate_doubt);
     return {.scenario = rate.scenario,
@@ -66,9 +66,9 @@ std::string_view to_string(Feat feat) {
     return feat == Feat::Risk ? "risk" : feat_names.at(static_cast<std::size_t>(feat));
 }
 
-std::vector<Rate> measured_rates(const Batch& batch) {
+std::vector<Rate> measured_rates(const harness::Batch& batch) {
     std::vector<Rate> rates;
-    for (const Tally& tally : batch.tallies) {
+    for (const harness::Tally& tally : batch.tallies) {
         const auto add = [&](Feat feat, const std::string& name) {
             rates.push_back(
                 {tally.scenario(), feat, name, hits_in(tally, feat, name), tally.runs()});
@@ -119,10 +119,10 @@ Result<std::vector<Rate>> parse_rates(std::string_view text, const std::string& 
     return rates;
 }
 
-std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates) {
+std::vector<Minimum> minimums(const harness::Batch& batch, const std::vector<Rate>& rates) {
     struct Wanted {
         Minimum minimum;
-        const Tally* tally;
+        const harness::Tally* tally;
     };
     std::vector<Wanted> wanted;
     LowerBounds bounds;
@@ -130,7 +130,7 @@ std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates
     std::map<std::string, double> means;
     // One seed draws the same kinds of faults in many scenarios.
     std::map<std::string, std::uint64_t> scenarios;
-    for (const Tally& tally : batch.tallies) {
+    for (const harness::Tally& tally : batch.tallies) {
         if (tally.runs() == 0) continue;
         for (const Rate& rate : rates) {
             if (rate.scenario != tally.scenario()) continue;
@@ -180,12 +180,13 @@ std::string missed_text(const Minimum& minimum) {
         minimum.runs, minimum.least, minimum.rate * 100);
 }
 
-Demands without_measured_shares(Demands demands, const std::string& scenario,
-                                const std::vector<Rate>& rates) {
-    for (Demand& demand : demands.list)
-        if (demand.kind == DemandKind::Share && std::ranges::any_of(rates, [&](const Rate& rate) {
+harness::Demands without_measured_shares(harness::Demands demands, const std::string& scenario,
+                                         const std::vector<Rate>& rates) {
+    for (harness::Demand& demand : demands.list)
+        if (demand.kind == harness::DemandKind::Share &&
+            std::ranges::any_of(rates, [&](const Rate& rate) {
                 return rate.feat == Feat::Judged && rate.name == demand.subject &&
-                       rate.scenario == scenario && rate.runs >= runs_for_a_share &&
+                       rate.scenario == scenario && rate.runs >= harness::runs_for_a_share &&
                        rate.hits * million >=
                            rate.runs * static_cast<std::uint64_t>(demand.share.value);
             }))
@@ -193,4 +194,4 @@ Demands without_measured_shares(Demands demands, const std::string& scenario,
     return demands;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

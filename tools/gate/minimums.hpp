@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// The kinds of events that the gate counts, to check that its runs have tested enough:
 /// - Mark: the run reached a required coverage point.
@@ -34,7 +34,7 @@ struct Rate {
 
 /// Returns the rates of a batch. As text, each rate is one line: "chaos fault pause 181 200". Lines
 /// that begin with # are comments.
-std::vector<Rate> measured_rates(const Batch& batch);
+std::vector<Rate> measured_rates(const harness::Batch& batch);
 std::string rates_text(const std::vector<Rate>& rates);
 /// Parses rates. An error gives the line.
 Result<std::vector<Rate>> parse_rates(std::string_view text, const std::string& file);
@@ -58,11 +58,11 @@ struct Minimum {
 /// million batches of this size. For this, each minimum is missed with a chance of at most
 /// gate_chance divided by the number of minimums. The calculation uses the lower bound
 /// (Clopper-Pearson, 99.99%) of each measured rate.
-std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates);
+std::vector<Minimum> minimums(const harness::Batch& batch, const std::vector<Rate>& rates);
 /// Drops each demanded share that the scenario's measured rate reaches, because a minimum checks
 /// it. The property must still be exercised in at least one run.
-Demands without_measured_shares(Demands demands, const std::string& scenario,
-                                const std::vector<Rate>& rates);
+harness::Demands without_measured_shares(harness::Demands demands, const std::string& scenario,
+                                         const std::vector<Rate>& rates);
 
 /// "storm: fault cut fired in 3 of 70 runs; expected at least 41 (in a healthy build, ...)"
 std::string missed_text(const Minimum& minimum);
@@ -70,4 +70,4 @@ std::string missed_text(const Minimum& minimum);
 inline constexpr double gate_chance = 1e-6;  ///< chance that a healthy build misses any minimum
 inline constexpr double rate_doubt = 1e-4;   ///< chance that a true rate is below its lower bound
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -21,7 +21,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 using Versions = GateFailure::Versions;
@@ -94,28 +94,29 @@ public:
         for (std::size_t i = 0; i < result_.scenarios.size(); ++i) {
             const bool fills = std::ranges::count(result_.scenarios[i].draws, "limits.waiters",
                                                   &scenario::Choice::key) > 0;
-            (fills || result_.scenarios[i].name == rare_entries_variant ? order.major : order.minor)
+            (fills || result_.scenarios[i].name == harness::rare_entries_variant ? order.major
+                                                                                 : order.minor)
                 .push_back(i);
         }
         for (std::uint64_t place = 0; place < upgrades.planned && !result_.blocks;) {
             const auto left = upgrades.runs < upgrades.least ? time_left(plan_, begin_, 92)
                                                              : time_left(plan_, own_begin, 25);
             upgrades.out_of_time = left.count() == 1;
-            if (upgrades.out_of_time || StopSignals::caught()) break;
+            if (upgrades.out_of_time || harness::StopSignals::caught()) break;
             const std::uint64_t runs =
                 std::min(upgrades.planned - place, std::uint64_t{16} * plan_.jobs);
             take_turn(order, std::exchange(place, place + runs), runs);
             upgrades.wall_ms =
                 (std::chrono::steady_clock::now() - own_begin) / std::chrono::milliseconds(1);
             if (on_progress)
-                on_progress("mixed runs",
-                            {upgrades.runs, upgrades.planned, 0, time_since(begin_), plan_.budget});
+                on_progress("mixed runs", {upgrades.runs, upgrades.planned, 0,
+                                           harness::time_since(begin_), plan_.budget});
         }
     }
 
 private:
-    ExplorePlan explore_plan(std::uint64_t first_seed, std::uint64_t seeds) const {
-        ExplorePlan plan{.first_seed = first_seed, .seeds = seeds, .jobs = plan_.jobs};
+    harness::ExplorePlan explore_plan(std::uint64_t first_seed, std::uint64_t seeds) const {
+        harness::ExplorePlan plan{.first_seed = first_seed, .seeds = seeds, .jobs = plan_.jobs};
         plan.repeat_crashes = true;
         if (plan_.budget.count() > 0)
             plan.watchdog = std::clamp(time_left(plan_, begin_), std::chrono::milliseconds(10'000),
@@ -128,8 +129,8 @@ private:
     }
 
     void take_turn(const SeedOrder& order, std::uint64_t first, std::uint64_t runs) {
-        std::vector<std::pair<std::size_t, Outcome>> failed;
-        const Exploration ran = run_jobs<VersionMeter::Course>(
+        std::vector<std::pair<std::size_t, harness::Outcome>> failed;
+        const harness::Exploration ran = harness::run_jobs<VersionMeter::Course>(
             explore_plan(first, runs),  // the "seeds" of this plan are indexes into `order`
             [&](std::size_t, std::uint64_t place) {
                 const auto [subject, seed] = order[place];
@@ -138,22 +139,22 @@ private:
                         return find_known(entries, {difference.id, difference.kind}) != nullptr;
                     };
                 VersionMeter meter(harness::resolve(result_.scenarios[subject], seed));
-                Outcome outcome =
-                    judged_run(result_.scenarios[subject], seed,
-                               {.observer = &meter, .is_known_difference = is_known_difference});
-                return JobResult<VersionMeter::Course>{meter.course(), std::move(outcome)};
+                harness::Outcome outcome = harness::judged_run(
+                    result_.scenarios[subject], seed,
+                    {.observer = &meter, .is_known_difference = is_known_difference});
+                return harness::JobResult<VersionMeter::Course>{meter.course(), std::move(outcome)};
             },
-            [&](std::size_t, JobResult<VersionMeter::Course> course) {
-                Outcome& outcome = course.run;
+            [&](std::size_t, harness::JobResult<VersionMeter::Course> course) {
+                harness::Outcome& outcome = course.run;
                 const auto [subject, seed] = order[outcome.seed];
                 outcome.seed = seed;
                 drop_echoes(outcome, intended(subject));
                 count(subject, outcome, course.value);
-                if (!fingerprints(outcome).empty())
+                if (!repro::fingerprints(outcome).empty())
                     failed.emplace_back(subject, std::move(outcome));
             },
             {});
-        for (const GivenUp& one : ran.given_up)
+        for (const harness::GivenUp& one : ran.given_up)
             result_.exploration.given_up.push_back({order[one.seed].subject, order[one.seed].seed});
         result_.upgrades.failed += failed.size();
         // Stop at the first failure that makes the gate fail, because analysing a failure is slow.
@@ -162,9 +163,9 @@ private:
             if (!result_.blocks) blame(subject, outcome);
     }
 
-    void count(std::size_t subject, const Outcome& outcome,
+    void count(std::size_t subject, const harness::Outcome& outcome,
                std::optional<VersionMeter::Course> course) {
-        Tally& tally = result_.tallies[subject];
+        harness::Tally& tally = result_.tallies[subject];
         tally.add(outcome);
         count_run(result_.run_counts, result_.scenarios, subject, tally.demands(), outcome);
         Upgrades& upgrades = result_.upgrades;
@@ -177,67 +178,69 @@ private:
 
     /// Repeats the seed with all servers on the same version. Returns the outcome if that run
     /// fails, and std::nullopt if it passes.
-    std::optional<Outcome> control_run(std::size_t subject, Versions versions,
-                                       std::uint64_t seed) const {
+    std::optional<harness::Outcome> control_run(std::size_t subject, Versions versions,
+                                                std::uint64_t seed) const {
         const scenario::Scenario scenario = with_versions(result_.scenarios[subject], versions);
-        std::optional<Outcome> failed;
-        explore(
+        std::optional<harness::Outcome> failed;
+        harness::explore(
             explore_plan(seed, 1),
-            [&](std::size_t, std::uint64_t) { return judged_run(scenario, seed); },
-            [&](std::size_t, const Outcome& outcome) {
-                if (!fingerprints(outcome).empty()) failed = outcome;
+            [&](std::size_t, std::uint64_t) { return harness::judged_run(scenario, seed); },
+            [&](std::size_t, const harness::Outcome& outcome) {
+                if (!repro::fingerprints(outcome).empty()) failed = outcome;
             },
             {});
         return failed;
     }
 
     /// Finds out whether the new version, the old one, or only their mix makes this run fail.
-    void blame(std::size_t subject, const Outcome& mixed) {
-        std::vector<Fingerprint> open = fingerprints(mixed);
+    void blame(std::size_t subject, const harness::Outcome& mixed) {
+        std::vector<repro::Fingerprint> open = repro::fingerprints(mixed);
         const std::vector<KnownFailure> entries = intended(subject);
         // A violation gives way only to a failure that blocks.
         if (std::ranges::all_of(open, [&](const auto& why) { return find_known(entries, why); }))
-            open = all_fingerprints(mixed);
+            open = repro::all_fingerprints(mixed);
         // Removes from `open` each failure that also occurred in `control`, a run with only one
         // version. Returns the removed failures.
-        const auto take = [&open](const Outcome& control) {
-            const std::vector<Fingerprint> found = all_fingerprints(control);
-            std::vector<Fingerprint> taken;
-            for (const Fingerprint& why : found)
+        const auto take = [&open](const harness::Outcome& control) {
+            const std::vector<repro::Fingerprint> found = repro::all_fingerprints(control);
+            std::vector<repro::Fingerprint> taken;
+            for (const repro::Fingerprint& why : found)
                 if (std::erase(open, why) > 0) taken.push_back(why);
             return taken;
         };
-        const std::optional<Outcome> only_new = control_run(subject, Versions::New, mixed.seed);
-        const std::optional<Outcome> only_old = control_run(subject, Versions::Old, mixed.seed);
+        const std::optional<harness::Outcome> only_new =
+            control_run(subject, Versions::New, mixed.seed);
+        const std::optional<harness::Outcome> only_old =
+            control_run(subject, Versions::Old, mixed.seed);
         if (only_new) {
             take(*only_new);
             add_ordinary(subject, *only_new, only_old);
         }
         if (only_old) add(subject, Versions::Old, *only_old, take(*only_old), {});
-        if (!StopSignals::caught()) add(subject, Versions::Both, mixed, open, entries);
+        if (!harness::StopSignals::caught()) add(subject, Versions::Both, mixed, open, entries);
     }
 
-    void add_ordinary(std::size_t subject, const Outcome& outcome,
-                      const std::optional<Outcome>& only_old) {
-        Tally tally("", {});
+    void add_ordinary(std::size_t subject, const harness::Outcome& outcome,
+                      const std::optional<harness::Outcome>& only_old) {
+        harness::Tally tally("", {});
         tally.add(outcome);
         const scenario::Scenario scenario =
             with_versions(result_.scenarios[subject], Versions::New);
         // examine() needs many runs to find a failure's cause. Call it only if known.toml needs the
         // cause to decide whether the failure is tolerated.
-        const std::vector<Fingerprint> plain = all_fingerprints(outcome);
-        std::vector<Fingerprint> found = plain;
+        const std::vector<repro::Fingerprint> plain = repro::all_fingerprints(outcome);
+        std::vector<repro::Fingerprint> found = plain;
         if (plan_.causes_decide)
-            found = examine({{&scenario, &tally.failures().front()}}, 1).front();
+            found = repro::examine({{&scenario, &tally.failures().front()}}, 1).front();
         const bool fails_with_old =
-            only_old && std::ranges::all_of(plain, [&](const Fingerprint& why) {
-                return std::ranges::count(all_fingerprints(*only_old), why) > 0;
+            only_old && std::ranges::all_of(plain, [&](const repro::Fingerprint& why) {
+                return std::ranges::count(repro::all_fingerprints(*only_old), why) > 0;
             });
         add(subject, Versions::New, outcome, found.empty() ? plain : found,
             known_in(known_, result_.scenarios[subject].name), fails_with_old);
     }
 
-    GateFailure* find(Versions versions, const Fingerprint& why, bool fails_with_old) {
+    GateFailure* find(Versions versions, const repro::Fingerprint& why, bool fails_with_old) {
         const auto same = std::ranges::find_if(result_.failures, [&](const GateFailure& one) {
             return one.versions == versions && one.why == why &&
                    (versions != Versions::New ||
@@ -247,8 +250,8 @@ private:
         return same == result_.failures.end() ? nullptr : &*same;
     }
 
-    void add(std::size_t subject, Versions versions, const Outcome& outcome,
-             const std::vector<Fingerprint>& found, const std::vector<KnownFailure>& known,
+    void add(std::size_t subject, Versions versions, const harness::Outcome& outcome,
+             const std::vector<repro::Fingerprint>& found, const std::vector<KnownFailure>& known,
              bool fails_with_old = false) {
         const bool is_old_bug = fails_with_old && shared_files_.empty();
         const std::optional<Reason> reason = reason_of(found, known);
@@ -269,12 +272,13 @@ private:
         one.also = reason->also;
         if (is_old_bug) one.baseline.verdict = BaselineAnswer::Verdict::FailsToo;
         if (fails_with_old || versions == Versions::Old) one.shared_files = shared_files_;
-        const properties::Violation* violation = violation_of(outcome, one.why);
+        const properties::Violation* violation = repro::violation_of(outcome, one.why);
         one.at_ns = violation != nullptr ? violation->at.ns : 0;
         one.evidence = violation != nullptr ? violation->evidence : outcome.end_detail;
-        Repeat repeat{result_.scenarios[subject].name, {}, plan_.repeats.front().without_config};
+        harness::Repeat repeat{
+            result_.scenarios[subject].name, {}, plan_.repeats.front().without_config};
         if (versions != Versions::Both) repeat.sets = {set_for(versions)};
-        one.again = repeat_command(repeat, one.seed);
+        one.again = harness::repeat_command(repeat, one.seed);
     }
 
     const GatePlan& plan_;
@@ -314,7 +318,7 @@ void add_counts(const RunCounts& mixed, std::size_t first, std::vector<RunCounts
 
 }  // namespace
 
-void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
+void drop_echoes(harness::Outcome& outcome, const std::vector<KnownFailure>& known) {
     using properties::Verdict;
     const auto differs =
         std::ranges::find(outcome.reports, properties::PropertyId::Raft5, &properties::Report::id);
@@ -322,7 +326,7 @@ void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
     const std::optional<properties::Violation> difference = differs->first;
     if (!difference) return;
     const auto when = std::pair(difference->at, difference->ordinal);
-    if (find_known(known, fingerprint_of(outcome, *difference)) != nullptr) return;
+    if (find_known(known, repro::fingerprint_of(outcome, *difference)) != nullptr) return;
     const auto mark_echo = [&](properties::Violation& one) {
         if (std::pair(one.at, one.ordinal) > when) one.gives_way = true;
     };
@@ -330,7 +334,7 @@ void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
         if (report.first) mark_echo(*report.first);
         std::ranges::for_each(report.others, mark_echo);
     }
-    outcome.end = End::Finished;  // also ignore a crash that followed the divergence
+    outcome.end = harness::End::Finished;  // also ignore a crash that followed the divergence
     outcome.end_detail.clear();
 }
 
@@ -343,20 +347,20 @@ Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
     if (runs == 0) return result;
     result.upgrades.planned = runs;
     result.upgrades.least = std::min(runs, least_mixed_runs);
-    std::vector<std::string> names{std::string(full_table_variant),
-                                   std::string(rare_entries_variant)};
-    for (const CatalogueFile& file : catalogue_files()) {
+    std::vector<std::string> names{std::string(harness::full_table_variant),
+                                   std::string(harness::rare_entries_variant)};
+    for (const harness::CatalogueFile& file : harness::catalogue_files()) {
         // Only scenarios with random faults (a [swarm] table) are needed. Search the text first,
         // because parsing all files would take a second.
         if (!file.text.contains("\n[swarm")) continue;
-        const auto plain = load_scenario(std::string(file.name), {});
-        if (plain && has_mixed_variant(plain.value()))
-            names.push_back(fmt::format("{}{}", file.name, mixed_suffix));
+        const auto plain = harness::load_scenario(std::string(file.name), {});
+        if (plain && harness::has_mixed_variant(plain.value()))
+            names.push_back(fmt::format("{}{}", file.name, harness::mixed_suffix));
     }
     for (const std::string& name : names) {
-        auto mixed = load_scenario(name, {});
+        auto mixed = harness::load_scenario(name, {});
         if (!mixed) return mixed.error();
-        result.tallies.emplace_back(mixed.value().name, Demands());
+        result.tallies.emplace_back(mixed.value().name, harness::Demands());
         result.scenarios.push_back(std::move(mixed).value());
     }
     MixedRunner(plan, known, begin, result).go(on_progress);
@@ -376,7 +380,7 @@ void add_mixed_runs(MixedRuns mixed, GatePlan& plan, GateReport& report) {
         failure.of_runs = report.all.tallies[failure.subject].runs();
         report.failures.push_back(std::move(failure));
     }
-    for (const GivenUp& one : mixed.exploration.given_up)
+    for (const harness::GivenUp& one : mixed.exploration.given_up)
         report.all.exploration.given_up.push_back({first + one.subject, one.seed});
     for (const RunCounts& counts : mixed.run_counts) add_counts(counts, first, report.run_counts);
     report.stopped_at_failure = report.stopped_at_failure || mixed.blocks;
@@ -387,4 +391,4 @@ scenario::Scenario scenario_of(const GatePlan& plan, const GateFailure& failure)
     return with_versions(plan.scenarios[failure.subject], failure.versions);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

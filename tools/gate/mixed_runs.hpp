@@ -7,15 +7,15 @@
 
 /// A "mixed run" tests an upgrade: some servers run an older commit, and the others run the current
 /// code. This needs a program that contains both versions, which script/gate builds.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 struct MixedRuns {
     Upgrades upgrades;
     std::vector<scenario::Scenario> scenarios = {};
-    std::vector<Tally> tallies = {};  ///< one for each entry of `scenarios`
+    std::vector<harness::Tally> tallies = {};  ///< one for each entry of `scenarios`
     std::vector<RunCounts> run_counts = {};
     std::vector<GateFailure> failures = {};
-    Exploration exploration = {};
+    harness::Exploration exploration = {};
     bool blocks = false;  ///< true if a failure was found that makes the gate fail
 };
 
@@ -25,7 +25,7 @@ struct MixedRuns {
 /// Does nothing if `known` accepts the difference. The run has then excused them, except for
 /// crashes and for violations seen at clients or stores. Those do not depend on which replica is
 /// right.
-void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
+void drop_echoes(harness::Outcome& outcome, const std::vector<KnownFailure>& known);
 
 /// Runs up to `runs` upgrade tests, using the lockstepd scenarios with random faults. Stops at the
 /// first failure that makes the gate fail. Also stops after a quarter of the plan's time budget, if
@@ -41,4 +41,4 @@ void add_mixed_runs(MixedRuns mixed, GatePlan& plan, GateReport& report);
 /// Returns the scenario that reproduces the failure, with the server versions that it needs.
 scenario::Scenario scenario_of(const GatePlan& plan, const GateFailure& failure);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

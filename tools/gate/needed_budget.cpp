@@ -3,17 +3,18 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 std::chrono::seconds needed_budget(const GateReport& report) {
     using Seconds = std::chrono::duration<double>;
     const auto real = [](std::uint64_t count) { return static_cast<double>(count); };
     Seconds used{};  // CPU time, summed over all worker processes
     for (const ServiceTime& one : report.service_times) used += one.time;
-    const Seconds usual_run = used / real(std::max<std::uint64_t>(totals(report.all).runs, 1));
+    const Seconds usual_run =
+        used / real(std::max<std::uint64_t>(harness::totals(report.all).runs, 1));
     Seconds needed{};
     Seconds fixed = used;
-    std::uint64_t fixed_runs = totals(report.all).runs;
+    std::uint64_t fixed_runs = harness::totals(report.all).runs;
     for (const RandomSearch& search : report.searches) {
         needed += (search.runs > 0 ? Seconds(search.time) / real(search.runs) : usual_run) *
                   real(search.least);
@@ -28,7 +29,7 @@ std::chrono::seconds needed_budget(const GateReport& report) {
     double estimate = used.count() > 0 ? wall * (needed / used) * allowance : 0;
     // The mixed runs come first, and may leave too few other runs to go by.
     if (const auto& mixed = report.change.upgrades;
-        mixed && totals(report.all).runs <= mixed->runs * 2) {
+        mixed && harness::totals(report.all).runs <= mixed->runs * 2) {
         if (mixed->runs == 0 && used.count() == 0) return {};
         std::uint64_t runs =
             mixed->least + (report.corpus_seeds + report.min_seeds) * report.own_scenarios();
@@ -42,4 +43,4 @@ std::chrono::seconds needed_budget(const GateReport& report) {
     return std::chrono::seconds(static_cast<std::int64_t>(std::ceil(enough / unit) * unit));
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <functional>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 /// Does not compute in `long double`, which differs between processors.
@@ -77,4 +77,4 @@ double rate_at_least(std::uint64_t hits, std::uint64_t n, double doubt) {
                                   doubt, InDouble());
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -4,7 +4,7 @@
 
 /// Probabilities of counts. The gate uses them for minimums that a healthy build almost never
 /// misses, and for confidence bounds of rates. No verdict on a single run depends on them.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Returns the chance that fewer than `least` of n independent runs hit. Each run hits with chance
 /// p.
@@ -28,4 +28,4 @@ std::uint64_t least_of_sum(double mean, double chance, std::uint64_t together);
 double rate_at_most(std::uint64_t hits, std::uint64_t n, double doubt);
 double rate_at_least(std::uint64_t hits, std::uint64_t n, double doubt);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 /// A run costs about 7, 5, 25, 22 and 35 ms. So each adversary gets about the same time.
@@ -38,4 +38,4 @@ bool is_dear(std::string_view scenario) {
     return std::ranges::count(dear_scenarios, scenario) > 0;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

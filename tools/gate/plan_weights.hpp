@@ -5,7 +5,7 @@
 
 /// Divides the plan of the default gate by what a run costs, and by what it finds. The weights are
 /// fixed, so that each machine has the same plan.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Returns an adversary's runs, in percent of --adversary-seeds and of --min-random-runs.
 std::uint64_t adversary_percent(std::string_view scenario);
@@ -15,4 +15,4 @@ bool is_repeated_swarm(std::string_view scenario);
 /// gets only its required seeds.
 bool is_dear(std::string_view scenario);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -7,14 +7,14 @@
 #include <algorithm>
 #include <tuple>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
-auto probe_key(const Probe& probe) {
+auto probe_key(const harness::Probe& probe) {
     return std::tie(probe.file, probe.line, probe.text);
 }
 
-std::string probe_name(const Probe& probe) {
+std::string probe_name(const harness::Probe& probe) {
     return fmt::format("\"{}\" ({}:{})", probe.text, probe.file, probe.line);
 }
 
@@ -27,11 +27,11 @@ std::vector<std::size_t> ProbeWatch::reached() const {
     return places;
 }
 
-void mark_new_probes(std::vector<Probe>& probes, const std::vector<NewProbe>& added) {
+void mark_new_probes(std::vector<harness::Probe>& probes, const std::vector<NewProbe>& added) {
     for (const NewProbe& one : added) {
         bool is_declared = false;
         // If a probe has several lines, g++ names the first, and clang the last.
-        for (Probe& probe : probes)
+        for (harness::Probe& probe : probes)
             if (probe.file == one.file && probe.line >= one.first_line &&
                 probe.line <= one.last_line)
                 is_declared = probe.is_new = true;
@@ -40,26 +40,29 @@ void mark_new_probes(std::vector<Probe>& probes, const std::vector<NewProbe>& ad
     std::ranges::sort(probes, {}, probe_key);
 }
 
-std::vector<ResultLine> probe_lines(const std::vector<Probe>& probes, bool names_unreached) {
-    std::vector<ResultLine> lines;
+std::vector<harness::ResultLine> probe_lines(const std::vector<harness::Probe>& probes,
+                                             bool names_unreached) {
+    std::vector<harness::ResultLine> lines;
     if (names_unreached && !probes.empty())
-        lines.push_back({"probes", fmt::format("the runs reached {} of {}",
-                                               std::ssize(probes) -
-                                                   std::ranges::count(probes, 0U, &Probe::runs),
-                                               probes.size())});
-    for (const Probe& probe : probes)
+        lines.push_back(
+            {"probes",
+             fmt::format("the runs reached {} of {}",
+                         std::ssize(probes) - std::ranges::count(probes, 0U, &harness::Probe::runs),
+                         probes.size())});
+    for (const harness::Probe& probe : probes)
         if (probe.is_new || (names_unreached && probe.runs == 0))
-            lines.push_back({"probes",
-                             fmt::format("{} reached {}{}",
-                                         probe.runs == 0 ? "no run" : counted(probe.runs, "run"),
-                                         probe.is_new ? "the new probe " : "", probe_name(probe)),
-                             probe.runs == 0 ? Tone::Warn : Tone::Plain});
+            lines.push_back(
+                {"probes",
+                 fmt::format("{} reached {}{}",
+                             probe.runs == 0 ? "no run" : text::counted(probe.runs, "run"),
+                             probe.is_new ? "the new probe " : "", probe_name(probe)),
+                 probe.runs == 0 ? text::Tone::Warn : text::Tone::Plain});
     return lines;
 }
 
-std::vector<std::string> doubts_about_probes(const std::vector<Probe>& probes) {
+std::vector<std::string> doubts_about_probes(const std::vector<harness::Probe>& probes) {
     std::vector<std::string> all;
-    for (const Probe& probe : probes)
+    for (const harness::Probe& probe : probes)
         if (probe.is_new && probe.runs == 0)
             all.push_back(
                 fmt::format("no run reached the new probe {}; add a scenario that reaches it to "
@@ -68,4 +71,4 @@ std::vector<std::string> doubts_about_probes(const std::vector<Probe>& probes) {
     return all;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

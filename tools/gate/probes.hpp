@@ -7,10 +7,12 @@
 #include <string>
 #include <vector>
 
-/// Counts the runs that reach each probe of the core.
 namespace lockstep::harness {
-
 struct ResultLine;
+}  // namespace lockstep::harness
+
+/// Counts the runs that reach each probe of the core.
+namespace lockstep::gate {
 
 /// Notes the probes that this thread reaches while the object lives.
 class ProbeWatch {
@@ -19,8 +21,8 @@ public:
     std::vector<std::size_t> reached() const;
 
 private:
-    mutable std::vector<bool> reached_ = std::vector<bool>(declared_probes().size());
-    ProbeListener listener_{[this](std::size_t probe) { reached_.at(probe) = true; }};
+    mutable std::vector<bool> reached_ = std::vector<bool>(harness::declared_probes().size());
+    harness::ProbeListener listener_{[this](std::size_t probe) { reached_.at(probe) = true; }};
 };
 
 /// A probe that the base lacks, as script/gate has found it in the source.
@@ -33,12 +35,13 @@ struct NewProbe {
 
 /// Sets Probe::is_new, and sorts the probes by their places. Adds the new probes that the program
 /// lacks, such as one in a template that nothing uses.
-void mark_new_probes(std::vector<Probe>& probes, const std::vector<NewProbe>& added);
+void mark_new_probes(std::vector<harness::Probe>& probes, const std::vector<NewProbe>& added);
 
 /// Says how many runs have reached each new probe. With `names_unreached`, also names the other
 /// probes that no run has reached.
-std::vector<ResultLine> probe_lines(const std::vector<Probe>& probes, bool names_unreached);
+std::vector<harness::ResultLine> probe_lines(const std::vector<harness::Probe>& probes,
+                                             bool names_unreached);
 /// Returns a sentence for each new probe that no run has reached.
-std::vector<std::string> doubts_about_probes(const std::vector<Probe>& probes);
+std::vector<std::string> doubts_about_probes(const std::vector<harness::Probe>& probes);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

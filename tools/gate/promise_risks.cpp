@@ -7,14 +7,14 @@
 #include <algorithm>
 #include <tuple>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 std::vector<std::string> fencing_warnings(const GateReport& report) {
     std::vector<std::string> warnings;
     for (const RunCounts& counts : report.run_counts) {
         if (!has_own_verdict(report, counts) || counts.failed > 0) continue;
-        if (!fencing_never_acted(promise_counts(tallies_of(report, counts),
-                                                properties::PromiseId::ExclusionUnderFencing)))
+        if (!harness::fencing_never_acted(harness::promise_counts(
+                tallies_of(report, counts), properties::PromiseId::ExclusionUnderFencing)))
             continue;
         warnings.push_back(fmt::format(
             "{}fencing never had to act, because no write came late. To test it, add the fault "
@@ -32,16 +32,18 @@ void add_minimums_of_promises(GateReport& report) {
     constexpr std::uint64_t one_run_in = 50;
     const auto core = std::ranges::find(report.run_counts, TestedCode::Core, &RunCounts::code);
     if (!report.all.whole_catalogue || core == report.run_counts.end() ||
-        verdict_of(report).status() >= Status::Undecided)
+        verdict_of(report).status() >= harness::Status::Undecided)
         return;
-    const std::vector<Tally> tallies = tallies_of(report, *core);
-    const std::uint64_t runs = effects_of(tallies)[Effect::RunsWithRiskCounts];
+    const std::vector<harness::Tally> tallies = tallies_of(report, *core);
+    const std::uint64_t runs = harness::effects_of(tallies)[harness::Effect::RunsWithRiskCounts];
     for (const auto& [id, risk, name] :
-         {std::tuple(ExclusionUnderFencing, Effect::RunsWithLateWrite, "fencing had to act"),
-          std::tuple(NoLostGrant, Effect::RunsWithGrantAtRisk, "a grant outlived its leader")})
+         {std::tuple(ExclusionUnderFencing, harness::Effect::RunsWithLateWrite,
+                     "fencing had to act"),
+          std::tuple(NoLostGrant, harness::Effect::RunsWithGrantAtRisk,
+                     "a grant outlived its leader")})
         report.minimums.push_back({"", Feat::Risk, name, runs,
-                                   promise_counts(tallies, id).of_held[risk],
+                                   harness::promise_counts(tallies, id).of_held[risk],
                                    std::max<std::uint64_t>(runs / one_run_in, 1)});
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

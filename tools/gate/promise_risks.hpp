@@ -8,7 +8,7 @@
 /// Checks that enough runs reach the two situations in which a lock service is put to the test:
 /// - A late write: a former holder's write reaches the store after a request of a newer holder.
 /// - A grant at risk: a client holds a lock while the leader changes or a server restarts.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Warns if fencing was never tested, because no former holder wrote late in any run. The warning
 /// suggests a fault that causes such writes.
@@ -19,4 +19,4 @@ std::vector<std::string> fencing_warnings(const GateReport& report);
 /// the gate has failed, is undecided, or ran only some of the built-in scenarios.
 void add_minimums_of_promises(GateReport& report);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

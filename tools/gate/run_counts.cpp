@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <tuple>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 using properties::PropertyId;
@@ -26,14 +26,16 @@ bool broke_an_assumption(const properties::Report& report) {
     return report.excusable || (report.first && report.first->excused_by);
 }
 
-void count_sound_run(RunCounts& counts, const Outcome& outcome, bool is_fenced) {
+void count_sound_run(RunCounts& counts, const harness::Outcome& outcome, bool is_fenced) {
     std::set<PropertyId> shown;
     for (const properties::Report& report : outcome.reports)
-        if (std::ranges::count(main_promise_ids(), report.id) > 0 && shows_promise(outcome, report))
+        if (std::ranges::count(harness::main_promise_ids(), report.id) > 0 &&
+            harness::shows_promise(outcome, report))
             shown.insert(report.id);
     ++counts.sound;
     if (is_fenced && shown.contains(PropertyId::Grant1) &&
-        result_of(properties::PromiseId::ExclusionUnderFencing, outcome) == PromiseResult::Held)
+        harness::result_of(properties::PromiseId::ExclusionUnderFencing, outcome) ==
+            harness::PromiseResult::Held)
         ++counts.tested_both;
     counts.held.merge(shown);
 }
@@ -66,23 +68,24 @@ std::string_view to_string(TestedCode code) {
 
 TestedCode tested_code(const scenario::Scenario& scenario) {
     if (!scenario.workload.worker.empty()) return TestedCode::Worker;
-    const ServiceEntry* service = find_service(scenario.service);
+    const harness::ServiceEntry* service = harness::find_service(scenario.service);
     if (service == nullptr || service->built_in_as.empty()) return TestedCode::Service;
-    return runs_own_code(scenario) ? TestedCode::Core : TestedCode::Models;
+    return harness::runs_own_code(scenario) ? TestedCode::Core : TestedCode::Models;
 }
 
 void count_run(std::vector<RunCounts>& all, const std::vector<scenario::Scenario>& scenarios,
-               std::size_t subject, const Demands& demands, const Outcome& outcome) {
+               std::size_t subject, const harness::Demands& demands,
+               const harness::Outcome& outcome) {
     const scenario::Scenario& scenario = scenarios[subject];
     RunCounts& counts = counts_for(all, scenario);
     if (counts.scenarios.insert(subject).second) {
         const auto ran = mapped(counts.scenarios, [&](std::size_t i) { return scenarios[i]; });
-        counts.subject = subject_text(ran);
+        counts.subject = harness::subject_text(ran);
         scenario::Resolved longest = harness::resolve(scenario, outcome.seed);
         longest.ttl = std::max(longest.ttl, scenario.lease.ttl.max);
-        counts.takeover = std::max(counts.takeover, takeover_time(longest));
+        counts.takeover = std::max(counts.takeover, harness::takeover_time(longest));
     }
-    const Judgement judgement = judge(demands, outcome);
+    const harness::Judgement judgement = harness::judge(demands, outcome);
     if (!judgement.as_expected()) {
         ++counts.failed;
         return;
@@ -100,4 +103,4 @@ void count_run(std::vector<RunCounts>& all, const std::vector<scenario::Scenario
         count_sound_run(counts, outcome, is_fenced);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

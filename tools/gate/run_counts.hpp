@@ -11,7 +11,7 @@
 
 /// Sorts the runs of a gate by whose code they tested, and by what they prove. Each run counts
 /// exactly once.
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// The code that a scenario tests. A report tells them in this order.
 enum class TestedCode : std::uint8_t { Worker, Service, Core, Models };
@@ -46,6 +46,7 @@ struct RunCounts {
 
 /// Counts a run of `scenarios[subject]`. Keeps `all` in the order of TestedCode.
 void count_run(std::vector<RunCounts>& all, const std::vector<scenario::Scenario>& scenarios,
-               std::size_t subject, const Demands& demands, const Outcome& outcome);
+               std::size_t subject, const harness::Demands& demands,
+               const harness::Outcome& outcome);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

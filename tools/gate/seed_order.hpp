@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// The runs of one stage of the gate. The scenarios take turns, so that each has had its share
 /// whenever the budget ends the stage.
@@ -43,4 +43,4 @@ struct SeedOrder {
     }
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

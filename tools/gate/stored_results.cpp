@@ -16,10 +16,10 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
-using results_file::Kind;
+using harness::results_file::Kind;
 
 /// Returns the process number of an exploration that is using the directory, or zero.
 pid_t explorer_in(const std::string& directory) {
@@ -33,8 +33,8 @@ pid_t explorer_in(const std::string& directory) {
     return locked ? other.l_pid : 0;
 }
 
-std::vector<FaultTrial> get_trials(Reader& in) {
-    std::vector<FaultTrial> trials;
+std::vector<harness::FaultTrial> get_trials(Reader& in) {
+    std::vector<harness::FaultTrial> trials;
     while (!in.done() && !in.failed())
         trials.push_back({in.text(), in.boolean() ? std::optional(in.u32()) : std::nullopt,
                           in.boolean(), in.varint(), in.varint()});
@@ -60,18 +60,18 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
                                  "--out` has written",
                                  std::strerror(errno)),
                      results.path_};
-    const int version = results_file::version_of(file);
-    if (version > results_file::current_version)
+    const int version = harness::results_file::version_of(file);
+    if (version > harness::results_file::current_version)
         return Error{fmt::format("these results have format {}, but this program reads formats up "
                                  "to {}; merge them with the newer program that wrote them",
-                                 version, results_file::current_version),
+                                 version, harness::results_file::current_version),
                      results.path_};
     std::vector<std::byte> body;
-    std::uint64_t at = results_file::start_of_records(file);
-    std::optional<ExplorationIdentity> identity;
-    if (at > 0 && results_file::next_body(file, at, 0, body))
-        identity =
-            ExplorationIdentity::parse({reinterpret_cast<const char*>(body.data()), body.size()});
+    std::uint64_t at = harness::results_file::start_of_records(file);
+    std::optional<harness::ExplorationIdentity> identity;
+    if (at > 0 && harness::results_file::next_body(file, at, 0, body))
+        identity = harness::ExplorationIdentity::parse(
+            {reinterpret_cast<const char*>(body.data()), body.size()});
     if (!identity)
         return Error{
             "this is not a results file of this version of the program, or it is damaged; run "
@@ -80,8 +80,8 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
     results.identity_ = *std::move(identity);
     // Version 2 had two layouts. Each later version has the layout of its number.
     results.layout_ = version == 2 && results.identity_.plan_epoch <= 2
-                          ? ResultsLayout::First
-                          : static_cast<ResultsLayout>(version - 1);
+                          ? harness::ResultsLayout::First
+                          : static_cast<harness::ResultsLayout>(version - 1);
     results.salt_ = hash_bytes(body);
     results.begin_ = at;
     results.subjects_.resize(results.identity_.scenarios.size());
@@ -97,16 +97,16 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
 }
 
 void StoredResults::index() {
-    const SeedRange range = seeds();
+    const harness::SeedRange range = seeds();
     std::vector<std::byte> body;
     std::uint64_t at = begin_;
-    for (std::uint64_t start = at; results_file::next_body(file_.get(), at, salt_, body);
+    for (std::uint64_t start = at; harness::results_file::next_body(file_.get(), at, salt_, body);
          start = at) {
         Reader in(body);
         const auto kind = static_cast<Kind>(in.u8());
         if (kind < Kind::Further) out_of_time_ = kind == Kind::OutOfTime;
         if (kind == Kind::About) {
-            auto about = decode_about(std::span(body).subspan(1), layout_);
+            auto about = harness::decode_about(std::span(body).subspan(1), layout_);
             has_about_ = about.has_value() && about->demands.size() == subjects_.size();
             if (has_about_) about_ = *std::move(about);
         } else if (kind == Kind::Outcome) {
@@ -129,9 +129,9 @@ void StoredResults::index() {
     }
 }
 
-SeedRange StoredResults::seeds() const {
-    const SeedRange all{identity_.first_seed, identity_.seeds};
-    return identity_.shard ? part_of(*identity_.shard, all) : all;
+harness::SeedRange StoredResults::seeds() const {
+    const harness::SeedRange all{identity_.first_seed, identity_.seeds};
+    return identity_.shard ? harness::part_of(*identity_.shard, all) : all;
 }
 
 std::uint64_t StoredResults::finished() const {
@@ -140,39 +140,43 @@ std::uint64_t StoredResults::finished() const {
     return sum;
 }
 
-bool StoredResults::replay(std::size_t subject,
-                           const std::function<void(const Outcome&, bool)>& on_outcome) const {
+bool StoredResults::replay(
+    std::size_t subject,
+    const std::function<void(const harness::Outcome&, bool)>& on_outcome) const {
     std::vector<std::byte> body;
     for (const bool is_further : {false, true})
         for (const auto& [seed, place] : (is_further ? further_ : subjects_).at(subject)) {
             std::uint64_t at = place;
-            if (!results_file::next_body(file_.get(), at, salt_, body)) return false;
+            if (!harness::results_file::next_body(file_.get(), at, salt_, body)) return false;
             Reader in(body);
             in.u8();
             in.varint();
-            Outcome outcome;
-            if (!decode_summary(std::span(body).last(in.left()), outcome, layout_)) return false;
+            harness::Outcome outcome;
+            if (!harness::decode_summary(std::span(body).last(in.left()), outcome, layout_))
+                return false;
             on_outcome(outcome, is_further);
         }
     return true;
 }
 
 std::string StoredResults::command_that_finishes() const {
-    std::string command = program_word(program_name()) + " explore";
+    std::string command = text::program_word(harness::program_name()) + " explore";
     if (!about_.whole_catalogue)
-        for (const auto& repeat : about_.repeats) command += " " + shell_path(repeat.scenario);
+        for (const auto& repeat : about_.repeats)
+            command += " " + text::shell_path(repeat.scenario);
     if (identity_.first_seed != 1) command += fmt::format(" --first-seed {}", identity_.first_seed);
     command += fmt::format(" --seeds {}", identity_.seeds);
     if (!about_.repeats.empty())
-        for (const auto& set : about_.repeats.front().sets) command += " --set " + shell_word(set);
+        for (const auto& set : about_.repeats.front().sets)
+            command += " --set " + text::shell_word(set);
     // --out named the parent folder: each shard has its own folder inside it.
     std::filesystem::path out = directory_;
     if (!out.has_filename()) out = out.parent_path();
     if (identity_.shard) {
-        command += " --shard " + to_string(*identity_.shard);
-        if (out.filename() == folder_of(*identity_.shard)) out = out.parent_path();
+        command += " --shard " + harness::to_string(*identity_.shard);
+        if (out.filename() == harness::folder_of(*identity_.shard)) out = out.parent_path();
     }
-    return command + " --out " + shell_path(out.empty() ? "." : out.string());
+    return command + " --out " + text::shell_path(out.empty() ? "." : out.string());
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// Reads the results in a directory. `open` finds out which outcomes exist. The outcomes themselves
 /// are read from the file only on request, so that memory use stays small.
@@ -22,10 +22,10 @@ public:
     static Result<StoredResults> open(const std::string& directory);
 
     const std::string& directory() const { return directory_; }
-    const ExplorationIdentity& identity() const { return identity_; }
-    const ExplorationAbout& about() const { return about_; }
+    const harness::ExplorationIdentity& identity() const { return identity_; }
+    const harness::ExplorationAbout& about() const { return about_; }
     /// Returns the seeds that should be here: those of this shard, or all.
-    SeedRange seeds() const;
+    harness::SeedRange seeds() const;
     /// Returns the number of finished runs of all subjects.
     std::uint64_t finished() const;
     std::uint64_t missing() const { return seeds().count * subjects_.size() - finished(); }
@@ -34,13 +34,16 @@ public:
     /// Returns the wall time of the exploration. Does not include parts that were interrupted.
     std::chrono::milliseconds elapsed() const { return elapsed_; }
 
-    ResultsLayout layout() const { return layout_; }
-    const std::vector<FaultTrial>& trials(std::size_t subject) const { return trials_.at(subject); }
+    harness::ResultsLayout layout() const { return layout_; }
+    const std::vector<harness::FaultTrial>& trials(std::size_t subject) const {
+        return trials_.at(subject);
+    }
 
     /// Passes on the outcomes of one subject, in the order of their seeds, and then those of its
     /// further seeds. Returns false if an outcome cannot be read.
-    bool replay(std::size_t subject,
-                const std::function<void(const Outcome&, bool is_further)>& on_outcome) const;
+    bool replay(
+        std::size_t subject,
+        const std::function<void(const harness::Outcome&, bool is_further)>& on_outcome) const;
     /// Returns the command that runs the missing seeds.
     std::string command_that_finishes() const;
 
@@ -53,16 +56,16 @@ private:
     posix::Descriptor file_;
     std::uint64_t salt_ = 0;
     std::uint64_t begin_ = 0;  ///< position after the identity
-    ResultsLayout layout_ = current_layout;
-    ExplorationIdentity identity_;
-    ExplorationAbout about_;
+    harness::ResultsLayout layout_ = harness::current_layout;
+    harness::ExplorationIdentity identity_;
+    harness::ExplorationAbout about_;
     bool has_about_ = false;
     bool out_of_time_ = false;
     std::chrono::milliseconds elapsed_{0};
     /// Seed -> position in the file.
     std::vector<std::map<std::uint64_t, std::uint64_t>> subjects_;
     std::vector<std::map<std::uint64_t, std::uint64_t>> further_;
-    std::vector<std::vector<FaultTrial>> trials_;
+    std::vector<std::vector<harness::FaultTrial>> trials_;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 namespace {
 
 constexpr std::int64_t random_weight = 60;
@@ -42,4 +42,4 @@ void Turns::took(Lane lane, const Open& open, std::chrono::microseconds time) {
         used_.at(static_cast<std::size_t>(lane)) += 1 + time.count() / weight_of(lane, open);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace lockstep::harness {
+namespace lockstep::gate {
 
 /// The three kinds of work that share the budget of a gate.
 enum class Lane : std::uint8_t {
@@ -42,4 +42,4 @@ private:
     std::array<std::int64_t, lane_count> used_{};  ///< time, divided by the lane's weight then
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::gate

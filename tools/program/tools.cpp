@@ -11,24 +11,29 @@
 
 #include <optional>
 
-namespace lockstep::cli {
+namespace lockstep::program {
 namespace {
 
 std::optional<int> begin_lockstep(int argc, char** argv) {
-    if (const auto code = run_child_of_live(argc, argv)) return code;
-    services::add_all_services();
+    if (const auto code = real::live::command::run_child_of_live(argc, argv)) return code;
+    add_all_services();
     return std::nullopt;
 }
 
 }  // namespace
-}  // namespace lockstep::cli
+}  // namespace lockstep::program
 
 int lockstep::cli_main(int argc, char** argv) {
-    const cli::Heading leases{"Choose a lease",
-                              {cli::add_lease, cli::add_advice, cli::add_data, cli::add_probe}};
-    const cli::Heading other_locks{"Test your program, or other locks",
-                                   {cli::add_verify, cli::add_compare, cli::add_live,
-                                    cli::add_files_of_verify, cli::add_check}};
-    return cli::run_program({cli::headings_with(leases, other_locks), cli::begin_lockstep}, argc,
-                            argv);
+    const cli::Heading leases{
+        "Choose a lease",
+        {lockstep::lease::command::add_lease, lockstep::advisor::command::add_advice,
+         lockstep::advisor::command::add_data, lockstep::advisor::command::add_probe}};
+    const cli::Heading other_locks{
+        "Test your program, or other locks",
+        {lockstep::real::verify::command::add_verify, lockstep::compare::command::add_compare,
+         lockstep::real::live::command::add_live,
+         lockstep::real::verify::command::add_files_of_verify,
+         lockstep::history::command::add_check}};
+    return cli::run_program(
+        {lockstep::program::headings_with(leases, other_locks), cli::begin_lockstep}, argc, argv);
 }

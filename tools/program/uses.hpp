@@ -7,16 +7,22 @@
 
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::program {
 
 /// All commands of the program. The arguments have those of the extras.
-inline std::vector<Heading> headings_with(const Heading& leases, const Heading& other_locks) {
-    return {{"Gate a change", {add_gate, add_explore, add_merge, add_digest}},
+inline std::vector<cli::Heading> headings_with(const cli::Heading& leases,
+                                               const cli::Heading& other_locks) {
+    return {{"Gate a change",
+             {gate::command::add_gate, gate::command::add_explore, gate::command::add_merge,
+              repro::command::add_digest}},
             {"Reproduce a failing seed",
-             {add_run, add_shrink, add_replay, add_pinpoint, add_confirm, add_accept}},
+             {repro::command::add_run, repro::command::add_shrink, repro::command::add_replay,
+              repro::command::add_pinpoint, gate::command::add_confirm, gate::command::add_accept}},
             leases,
             other_locks,
-            {"Look things up", {add_list, add_show, add_explain, add_completion, add_version}}};
+            {"Look things up",
+             {repro::command::add_list, repro::command::add_show, repro::command::add_explain,
+              cli::add_completion, cli::add_version}}};
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::program

@@ -2,7 +2,7 @@
 
 #include "sim/fault.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Returns the fault with another kind. Fields that the new kind does not use get their defaults.
 inline sim::Fault as_kind(const sim::Fault& fault, sim::FaultKind kind) {
@@ -18,4 +18,4 @@ inline sim::Fault as_kind(const sim::Fault& fault, sim::FaultKind kind) {
     return changed;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -6,7 +6,7 @@
 #include <array>
 #include <cstddef>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using Trouble = Cause::Trouble;
@@ -54,4 +54,4 @@ std::string meaning(const Cause& cause) {
     return "";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

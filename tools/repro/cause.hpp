@@ -8,7 +8,7 @@
 #include <string_view>
 #include <tuple>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// What had to go wrong for a run to fail: the last trouble without which the run does not fail in
 /// this way. CauseFinder finds it.
@@ -48,4 +48,4 @@ std::optional<Cause> parse_cause(std::string_view text);
 /// Returns a clause for people, such as "another server became the leader".
 std::string meaning(const Cause& cause);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

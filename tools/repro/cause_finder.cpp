@@ -15,7 +15,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using scenario::Scenario;
@@ -82,7 +82,7 @@ std::vector<std::size_t> first(std::size_t count, std::size_t except = SIZE_MAX)
 
 }  // namespace
 
-CauseFinder::CauseFinder(const Scenario& scenario, std::uint64_t seed, RunOptions options)
+CauseFinder::CauseFinder(const Scenario& scenario, std::uint64_t seed, harness::RunOptions options)
     : scenario_(scenario::pinned(scenario, harness::resolve(scenario, seed))),
       seed_(seed),
       options_(std::move(options)) {
@@ -97,7 +97,7 @@ CauseFinder::CauseFinder(const Scenario& scenario, std::uint64_t seed, RunOption
 CauseFinder::Rerun CauseFinder::run_with_log(const Scenario& scenario) {
     Rerun rerun{harness::run(scenario, seed_, options_), {}, {}};
     std::map<std::uint32_t, Term> newest;  // of each group
-    for (const LoggedEvent& logged : rerun.outcome.log) {
+    for (const harness::LoggedEvent& logged : rerun.outcome.log) {
         const auto* reported = std::get_if<events::Event>(&logged.what);
         const auto* leads = std::get_if<events::BecameLeader>(reported);
         // A deposed leader that restarts may claim its old term. That is no failover.
@@ -113,13 +113,13 @@ CauseFinder::Rerun CauseFinder::run_with_log(const Scenario& scenario) {
             for (Strike& strike : rerun.strikes)
                 if (strike.fault == ended->fault) strike.until = logged.at;
     }
-    stopped_ = stopped_ || rerun.outcome.end == End::OutOfTime;
+    stopped_ = stopped_ || rerun.outcome.end == harness::End::OutOfTime;
     return rerun;
 }
 
 void CauseFinder::Rerun::find_suspects(const Scenario& scenario) {
     for (const properties::Report& report : outcome.reports) {
-        auto kinds = failing_kinds(report);
+        auto kinds = harness::failing_kinds(report);
         if (kinds.empty() && report.first) kinds = {&*report.first};
         for (const properties::Violation* one : kinds)
             suspects[{report.id, one->kind}] =
@@ -228,7 +228,8 @@ Cause CauseFinder::worst_trouble(const Wanted& wanted, std::size_t count) {
 
 std::optional<Cause> CauseFinder::cause_of(const Fingerprint& why) {
     const auto at = failed_at(rerun(strikes_.size()).outcome, why, true);
-    if (!why.property || !at || !engine_of(scenario_.service).has_fault_plan) return std::nullopt;
+    if (!why.property || !at || !harness::engine_of(scenario_.service).has_fault_plan)
+        return std::nullopt;
     // Later faults did not matter.
     const auto before = std::count_if(strikes_.begin(), strikes_.end(),
                                       [&](const Strike& strike) { return strike.at <= *at; });
@@ -247,11 +248,11 @@ std::string CauseFinder::suspect(const Fingerprint& why) const {
 }
 
 void add_causes(std::vector<Fingerprint>& found, const Scenario& scenario, std::uint64_t seed,
-                const RunOptions& options) {
+                const harness::RunOptions& options) {
     if (std::none_of(found.begin(), found.end(), [](const auto& why) { return why.property; }))
         return;
     CauseFinder finder(scenario, seed, options);
     for (Fingerprint& why : found) why.cause = finder.cause_of(why);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

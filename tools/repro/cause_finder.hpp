@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Finds out what had to go wrong for a run to fail.
 ///
@@ -29,7 +29,8 @@ namespace lockstep::harness {
 class CauseFinder {
 public:
     /// The options apply to each run. If `options.stop` ends a run, no more causes are found.
-    CauseFinder(const scenario::Scenario& scenario, std::uint64_t seed, RunOptions options = {});
+    CauseFinder(const scenario::Scenario& scenario, std::uint64_t seed,
+                harness::RunOptions options = {});
 
     /// Returns std::nullopt if no property was violated in this way.
     std::optional<Cause> cause_of(const Fingerprint& why);
@@ -49,7 +50,7 @@ private:
         sim::SimTime since;
     };
     struct Rerun {
-        Outcome outcome;  ///< without its log, once `suspects` is filled
+        harness::Outcome outcome;  ///< without its log, once `suspects` is filled
         std::vector<Strike> strikes;
         std::vector<Lead> leads;
         /// By the property and the kind of a violation. See suspect_in().
@@ -87,7 +88,7 @@ private:
 
     scenario::Scenario scenario_;  ///< with the fault plan written out
     const std::uint64_t seed_;
-    RunOptions options_;
+    harness::RunOptions options_;
     bool stopped_ = false;
     std::map<std::size_t, Rerun> reruns_;  ///< by the number of faults
     std::vector<Strike> strikes_;          ///< of the whole run, in order of time
@@ -95,6 +96,6 @@ private:
 
 /// Adds the causes to fingerprints of that run.
 void add_causes(std::vector<Fingerprint>& found, const scenario::Scenario& scenario,
-                std::uint64_t seed, const RunOptions& options = {});
+                std::uint64_t seed, const harness::RunOptions& options = {});
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

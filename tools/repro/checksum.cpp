@@ -6,7 +6,7 @@
 #include <sstream>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 std::uint64_t repro_checksum(std::string_view text, std::uint64_t seed) {
     return hash_words(hash_of_values(text, false), seed);
@@ -32,4 +32,4 @@ std::uint64_t hash_of_values(std::string_view text, bool with_labels) {
     return hash_bytes(std::as_bytes(std::span(values)));
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

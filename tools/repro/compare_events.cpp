@@ -13,7 +13,7 @@
 #include <set>
 #include <string_view>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Returns the value of a text field in a line that `event_lines` wrote. Returns std::nullopt if
@@ -50,11 +50,11 @@ Result<Lines> read_lines(const std::string& path) {
     if (status.type() == std::filesystem::file_type::not_found)
         return Error{"there is no such file; expected a file that `lockstep run --events` wrote",
                      path};
-    const auto file = data::InputFile::open(path);
+    const auto file = input::InputFile::open(path);
     if (!file)
         return Error{"cannot be read; expected a file that `lockstep run --events` wrote", path};
     Lines lines;
-    data::LineSource source(file.value().fd(), file.value().name());
+    input::LineSource source(file.value().fd(), file.value().name());
     std::string_view line;
     for (int number = 1; source.next(line); ++number) {
         if (!is_event_line(line))
@@ -63,7 +63,7 @@ Result<Lines> read_lines(const std::string& path) {
                             "--events` wrote",
                             source.unfinished() ? "complete " : ""),
                 path, number};
-        if (!is_utf8(line)) return Error{source.not_utf8(), path, number};
+        if (!text::is_utf8(line)) return Error{source.not_utf8(), path, number};
         if (is_skipped(line)) continue;
         if (const auto process = text_field(line, "process")) lines.processes.emplace(*process);
         lines.events.emplace_back(line);
@@ -84,7 +84,7 @@ std::optional<Error> refuse_strangers(const Lines& theirs, const Lines& ours,
         return Error{
             fmt::format("these events are from another scenario: {} {}; to write events of this "
                         "scenario, type `{} run FILE --seed N --events F`",
-                        name, why, program_name()),
+                        name, why, harness::program_name()),
             path};
     };
     for (const auto& name : theirs.processes)
@@ -96,18 +96,20 @@ std::optional<Error> refuse_strangers(const Lines& theirs, const Lines& ours,
 
 }  // namespace
 
-Result<std::optional<EventDifference>> compare_events(const Outcome& outcome,
+Result<std::optional<EventDifference>> compare_events(const harness::Outcome& outcome,
                                                       const scenario::Scenario& scenario,
                                                       const std::string& path) {
     const auto read = read_lines(path);
     if (!read) return read.error();
     const Lines& theirs = read.value();
     Lines ours;
-    event_lines(outcome, harness::resolve(scenario, outcome.seed).plan, [&](std::string_view line) {
-        if (is_skipped(line)) return;
-        if (const auto process = text_field(line, "process")) ours.processes.emplace(*process);
-        ours.events.emplace_back(line);
-    });
+    harness::event_lines(outcome, harness::resolve(scenario, outcome.seed).plan,
+                         [&](std::string_view line) {
+                             if (is_skipped(line)) return;
+                             if (const auto process = text_field(line, "process"))
+                                 ours.processes.emplace(*process);
+                             ours.events.emplace_back(line);
+                         });
     if (auto error = refuse_strangers(theirs, ours, path)) return *std::move(error);
     const std::size_t both = std::min(ours.events.size(), theirs.events.size());
     std::size_t i = 0;
@@ -121,4 +123,4 @@ Result<std::optional<EventDifference>> compare_events(const Outcome& outcome,
     return std::optional<EventDifference>(difference);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

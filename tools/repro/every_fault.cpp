@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Only a repro that was not shrunk has more faults. They would bury the story.
@@ -49,7 +49,7 @@ ExplainedStep* step_of_fault(Explanation& told, const Chronicle& log, const Span
 void decide_no_earlier(Explanation& told, const Chronicle& log, ExplainedStep* last_fault) {
     const auto marked = std::ranges::find(told.story, true, &ExplainedStep::decisive);
     if (last_fault == nullptr || marked == told.story.end() || &*marked >= last_fault) return;
-    const auto* note = std::get_if<MessageLine>(&log.at(marked->position).what);
+    const auto* note = std::get_if<harness::MessageLine>(&log.at(marked->position).what);
     if (note != nullptr &&
         (note->note == world::NoteKind::Breach || note->note == world::NoteKind::BadRecord))
         return;
@@ -75,7 +75,8 @@ void add_to_cause(Explanation& told, const std::string& sentence) {
 /// Names the faults in the cause. The story shows more of them than a sentence can hold.
 void name_in_cause(Explanation& told, const std::vector<std::string>& faults, bool are_needed) {
     constexpr std::size_t most_named = 6;
-    const std::string count = faults.size() == 1 ? "one fault" : counted(faults.size(), "fault");
+    const std::string count =
+        faults.size() == 1 ? "one fault" : text::counted(faults.size(), "fault");
     const std::string which =
         faults.size() > most_named ? ", which the story shows" : ": " + joined(faults, "; ");
     add_to_cause(told,
@@ -128,7 +129,7 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     return result;
 }
 
-Explanation with_every_fault(Explanation told, const Outcome& outcome,
+Explanation with_every_fault(Explanation told, const harness::Outcome& outcome,
                              const scenario::Resolved& settings, bool is_minimal) {
     if (!told.story.empty())
         narrator_of(settings.service).add_faults(told, outcome, settings, is_minimal);
@@ -137,7 +138,7 @@ Explanation with_every_fault(Explanation told, const Outcome& outcome,
 
 }  // namespace
 
-void add_planned_faults(Explanation& told, const Outcome& outcome,
+void add_planned_faults(Explanation& told, const harness::Outcome& outcome,
                         const scenario::Resolved& settings, bool is_minimal) {
     const Chronicle log(outcome);
     const Phrases words(log, settings);
@@ -157,21 +158,21 @@ void add_planned_faults(Explanation& told, const Outcome& outcome,
                                        left_out, sim::count_whole_faults(settings.plan)));
 }
 
-Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
+Explanation explain_repro(const harness::Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation) {
     return explain_repro(outcome, settings, violation, true);
 }
 
-Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
+Explanation explain_repro(const harness::Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation, bool is_minimal) {
     return with_every_fault(explain(outcome, settings, violation), outcome, settings, is_minimal);
 }
 
-Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcome& outcome,
+Explanation explain_with_faults(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                                 const properties::Violation& violation,
                                 const std::function<bool()>& stop) {
     const scenario::Resolved settings = harness::resolve(scenario, outcome.seed);
-    const bool can_leave_out = engine_of(scenario.service).has_fault_plan;
+    const bool can_leave_out = harness::engine_of(scenario.service).has_fault_plan;
     // Do not assume that a repro needs all its faults: it may have been edited, or never shrunk.
     if (scenario.repro)
         return explain_repro(outcome, settings, violation,
@@ -185,9 +186,9 @@ Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcom
     return told;
 }
 
-Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings,
+Explanation last_steps_of_repro(const harness::Outcome& outcome, const scenario::Resolved& settings,
                                 bool is_minimal) {
     return with_every_fault(last_steps(outcome, settings), outcome, settings, is_minimal);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

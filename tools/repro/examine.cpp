@@ -10,15 +10,15 @@
 #include <map>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
-bool ended_badly(const Failure& failure) {
-    return failure.end == End::Crashed || failure.end == End::Stuck;
+bool ended_badly(const harness::Failure& failure) {
+    return failure.end == harness::End::Crashed || failure.end == harness::End::Stuck;
 }
 
-std::vector<Fingerprint> without_causes(const Failure& failure) {
-    Outcome outcome;
+std::vector<Fingerprint> without_causes(const harness::Failure& failure) {
+    harness::Outcome outcome;
     outcome.end = failure.end;
     outcome.end_detail = failure.end_detail;
     outcome.reports = failure.violated;
@@ -29,10 +29,10 @@ std::vector<Fingerprint> without_causes(const Failure& failure) {
 std::vector<Fingerprint> found_in(const FailedRun& run) {
     const std::uint64_t seed = run.failure->seed;
     const auto run_seed = [seed](const scenario::Scenario& one) { return harness::run(one, seed); };
-    const Outcome own = run_seed(*run.scenario);
-    const auto control = failing_control_of(*run.scenario, own, run_seed);
-    const auto failures_in = [&](const scenario::Scenario& scenario, const Outcome& outcome,
-                                 const auto& counts) {
+    const harness::Outcome own = run_seed(*run.scenario);
+    const auto control = harness::failing_control_of(*run.scenario, own, run_seed);
+    const auto failures_in = [&](const scenario::Scenario& scenario,
+                                 const harness::Outcome& outcome, const auto& counts) {
         auto found = all_fingerprints(outcome);
         // Expected violations are not among those of the failure.
         std::erase_if(found, [&](const Fingerprint& why) {
@@ -58,7 +58,7 @@ std::vector<Fingerprint> found_in(const FailedRun& run) {
 
 std::vector<std::vector<Fingerprint>> examine(
     const std::vector<FailedRun>& runs, unsigned jobs,
-    const std::function<void(const ExploreProgress&)>& on_progress,
+    const std::function<void(const harness::ExploreProgress&)>& on_progress,
     std::chrono::milliseconds budget) {
     std::vector<std::vector<Fingerprint>> all(runs.size());
     std::vector<std::size_t> again;
@@ -69,7 +69,7 @@ std::vector<std::vector<Fingerprint>> examine(
             again.push_back(i);
     }
     if (again.empty()) return all;
-    ExplorePlan plan;
+    harness::ExplorePlan plan;
     plan.subjects = again.size();
     plan.seeds = 1;
     plan.jobs = jobs;
@@ -80,13 +80,13 @@ std::vector<std::vector<Fingerprint>> examine(
     std::vector<std::size_t> turn(runs.size());
     std::map<std::pair<const scenario::Scenario*, std::vector<std::string>>, std::size_t> seen;
     for (const std::size_t i : again)
-        turn[i] = seen[{runs[i].scenario, kind_names(*runs[i].failure)}]++;
+        turn[i] = seen[{runs[i].scenario, harness::kind_names(*runs[i].failure)}]++;
     std::stable_sort(again.begin(), again.end(),
                      [&](std::size_t a, std::size_t b) { return turn[a] < turn[b]; });
     std::vector<bool> answered(runs.size());
-    const Exploration exploration = run_jobs<std::vector<Fingerprint>>(
+    const harness::Exploration exploration = harness::run_jobs<std::vector<Fingerprint>>(
         plan, [&](std::size_t subject, std::uint64_t) { return found_in(runs[again[subject]]); },
-        [&](std::size_t subject, JobResult<std::vector<Fingerprint>> found) {
+        [&](std::size_t subject, harness::JobResult<std::vector<Fingerprint>> found) {
             if (!found.value) return;
             answered[again[subject]] = true;
             all[again[subject]] = *std::move(found.value);
@@ -97,4 +97,4 @@ std::vector<std::vector<Fingerprint>> examine(
     return all;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

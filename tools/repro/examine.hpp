@@ -8,12 +8,12 @@
 #include <functional>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// A failing run of an exploration. Refers to both, which must outlive it.
 struct FailedRun {
     const scenario::Scenario* scenario = nullptr;
-    const Failure* failure = nullptr;
+    const harness::Failure* failure = nullptr;
 };
 
 /// Finds out why runs failed: returns the fingerprints of the unexpected violations of each run,
@@ -25,7 +25,7 @@ struct FailedRun {
 /// `budget` of wall time (zero: no limit) was used up, or if the search crashed or hung.
 std::vector<std::vector<Fingerprint>> examine(
     const std::vector<FailedRun>& runs, unsigned jobs,
-    const std::function<void(const ExploreProgress&)>& on_progress = {},
+    const std::function<void(const harness::ExploreProgress&)>& on_progress = {},
     std::chrono::milliseconds budget = {});
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -10,14 +10,14 @@
 #include <tuple>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Replaces the property's code if the run crashed or got stuck. No property has this code.
 constexpr std::string_view bad_end = "end";
 
 bool covers_kind(const Fingerprint& named, const std::string& found) {
-    return (named.property ? named.kind == found : is_same_crash(named.kind, found)) ||
+    return (named.property ? named.kind == found : harness::is_same_crash(named.kind, found)) ||
            was_split_into(named.property, named.kind, found);
 }
 
@@ -29,10 +29,11 @@ bool is_kind(std::string_view text) {
 
 /// Adds each kind of the violations that do, or do not, give way. The first violations of all
 /// properties come before their other kinds.
-void add_fingerprints(const Outcome& outcome, bool giving_way, std::vector<Fingerprint>& all) {
+void add_fingerprints(const harness::Outcome& outcome, bool giving_way,
+                      std::vector<Fingerprint>& all) {
     std::vector<std::pair<bool, const properties::Violation*>> violations;
     for (const auto& report : outcome.reports)
-        for (const properties::Violation* violation : failing_kinds(report))
+        for (const properties::Violation* violation : harness::failing_kinds(report))
             if (violation->gives_way == giving_way)
                 violations.emplace_back(violation != &*report.first, violation);
     std::ranges::stable_sort(violations, {}, [](const auto& one) {
@@ -42,10 +43,11 @@ void add_fingerprints(const Outcome& outcome, bool giving_way, std::vector<Finge
 }
 
 /// Returns the violation that stands for this kind in the report, or null.
-const properties::Violation* find_kind(const Outcome& outcome, const properties::Report& report,
-                                       const Fingerprint& why, bool with_excused) {
+const properties::Violation* find_kind(const harness::Outcome& outcome,
+                                       const properties::Report& report, const Fingerprint& why,
+                                       bool with_excused) {
     if (report.id != why.property || !report.first) return nullptr;
-    auto candidates = failing_kinds(report);
+    auto candidates = harness::failing_kinds(report);
     if (with_excused) candidates.push_back(&*report.first);
     for (const properties::Violation* violation : candidates)
         if (covers_kind(why, fingerprint_of(outcome, *violation).kind)) return violation;
@@ -83,41 +85,45 @@ std::optional<Fingerprint> parse_fingerprint(std::string_view text) {
     return fingerprint;
 }
 
-Fingerprint fingerprint_of(const Outcome& outcome, const properties::Violation& violation) {
+Fingerprint fingerprint_of(const harness::Outcome& outcome,
+                           const properties::Violation& violation) {
     if (!violation.kind.empty()) return {violation.id, violation.kind};
     return {violation.id, stable_kind(violation.id, kind_from_words(outcome, violation.evidence))};
 }
 
-std::vector<Fingerprint> fingerprints(const Outcome& outcome) {
+std::vector<Fingerprint> fingerprints(const harness::Outcome& outcome) {
     std::vector<Fingerprint> all;
-    if (outcome.end == End::Stuck) all.push_back({std::nullopt, stuck_kind(outcome.end_detail)});
-    if (outcome.end == End::Crashed) all.push_back({std::nullopt, crash_kind(outcome.end_detail)});
+    if (outcome.end == harness::End::Stuck)
+        all.push_back({std::nullopt, harness::stuck_kind(outcome.end_detail)});
+    if (outcome.end == harness::End::Crashed)
+        all.push_back({std::nullopt, harness::crash_kind(outcome.end_detail)});
     add_fingerprints(outcome, false, all);
     return all;
 }
 
-std::vector<Fingerprint> all_fingerprints(const Outcome& outcome) {
+std::vector<Fingerprint> all_fingerprints(const harness::Outcome& outcome) {
     std::vector<Fingerprint> all = fingerprints(outcome);
     add_fingerprints(outcome, true, all);
     return all;
 }
 
-std::vector<Fingerprint> doubtful_fingerprints(const Outcome& outcome) {
+std::vector<Fingerprint> doubtful_fingerprints(const harness::Outcome& outcome) {
     std::vector<Fingerprint> all;
     for (const auto& report : outcome.reports)
         if (doubt_about(report) != nullptr) all.push_back(fingerprint_of(outcome, *report.first));
     return all;
 }
 
-std::string first_doubt_text(const Outcome& outcome) {
-    const Tally tally = tally_of_run(outcome, {});
-    return tally.doubtful().empty() ? "" : doubt_text(tally.doubtful().front(), tally);
+std::string first_doubt_text(const harness::Outcome& outcome) {
+    const harness::Tally tally = harness::tally_of_run(outcome, {});
+    return tally.doubtful().empty() ? "" : harness::doubt_text(tally.doubtful().front(), tally);
 }
 
-std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint& why,
+std::optional<sim::SimTime> failed_at(const harness::Outcome& outcome, const Fingerprint& why,
                                       bool with_excused) {
-    if (outcome.end == End::OutOfTime) return std::nullopt;
-    const bool ended_badly = outcome.end == End::Stuck || outcome.end == End::Crashed;
+    if (outcome.end == harness::End::OutOfTime) return std::nullopt;
+    const bool ended_badly =
+        outcome.end == harness::End::Stuck || outcome.end == harness::End::Crashed;
     if (ended_badly != !why.property) return std::nullopt;
     if (ended_badly) {
         if (!covers_kind(why, fingerprints(outcome).front().kind)) return std::nullopt;
@@ -126,16 +132,16 @@ std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint&
     return violated_at(outcome, why, with_excused);
 }
 
-std::optional<sim::SimTime> violated_at(const Outcome& outcome, const Fingerprint& why,
+std::optional<sim::SimTime> violated_at(const harness::Outcome& outcome, const Fingerprint& why,
                                         bool with_excused) {
-    if (outcome.end == End::OutOfTime) return std::nullopt;
+    if (outcome.end == harness::End::OutOfTime) return std::nullopt;
     for (const auto& report : outcome.reports)
         if (const auto* violation = find_kind(outcome, report, why, with_excused))
             return violation->at;
     return std::nullopt;
 }
 
-const properties::Violation* violation_of(const Outcome& outcome, const Fingerprint& why) {
+const properties::Violation* violation_of(const harness::Outcome& outcome, const Fingerprint& why) {
     for (const auto& report : outcome.reports) {
         if (const auto* violation = find_kind(outcome, report, why, true)) return violation;
         if (why.property == report.id && report.first) return &*report.first;
@@ -143,4 +149,4 @@ const properties::Violation* violation_of(const Outcome& outcome, const Fingerpr
     return nullptr;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -11,7 +11,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Identifies a kind of failure. Two failures have the same fingerprint if a person would call them
 /// the same. It consists of the property, the kind of violation, and the cause. If the run crashed
@@ -44,26 +44,26 @@ std::string to_string(const Fingerprint& fingerprint);
 std::optional<Fingerprint> parse_fingerprint(std::string_view text);
 
 /// Returns the fingerprint of one violation, without its cause. The outcome needs no log.
-Fingerprint fingerprint_of(const Outcome& outcome, const properties::Violation& violation);
+Fingerprint fingerprint_of(const harness::Outcome& outcome, const properties::Violation& violation);
 /// Returns the first violation of the fingerprint's kind, or else of its property, or else null.
-const properties::Violation* violation_of(const Outcome& outcome, const Fingerprint& why);
+const properties::Violation* violation_of(const harness::Outcome& outcome, const Fingerprint& why);
 /// Returns a fingerprint for each kind of violation that is not excused, without its cause. The
 /// first violation of each property comes first, in order of time. If the run crashed or got stuck,
 /// the fingerprint of that stands before them.
-std::vector<Fingerprint> fingerprints(const Outcome& outcome);
+std::vector<Fingerprint> fingerprints(const harness::Outcome& outcome);
 /// Returns fingerprints(), and then those of the violations that give way to them. A run is a known
 /// failure only if all of these are known.
-std::vector<Fingerprint> all_fingerprints(const Outcome& outcome);
+std::vector<Fingerprint> all_fingerprints(const harness::Outcome& outcome);
 /// Returns the fingerprints of the violations that only tight settings may explain.
-std::vector<Fingerprint> doubtful_fingerprints(const Outcome& outcome);
+std::vector<Fingerprint> doubtful_fingerprints(const harness::Outcome& outcome);
 /// Says which limit the first of them has missed, and which settings may be too tight.
-std::string first_doubt_text(const Outcome& outcome);
+std::string first_doubt_text(const harness::Outcome& outcome);
 /// Returns when the run failed in this way, or std::nullopt if it did not. Ignores the cause.
 /// Excused violations count only `with_excused`.
-std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint& why,
+std::optional<sim::SimTime> failed_at(const harness::Outcome& outcome, const Fingerprint& why,
                                       bool with_excused = false);
 /// Like failed_at(), but only for violations, and even if the run then crashed or got stuck.
-std::optional<sim::SimTime> violated_at(const Outcome& outcome, const Fingerprint& why,
+std::optional<sim::SimTime> violated_at(const harness::Outcome& outcome, const Fingerprint& why,
                                         bool with_excused = false);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -15,16 +15,17 @@
 #include <ranges>
 #include <set>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// A change of the core brings its probes along. So the last that the story's processes have
 /// reached point to the changed code.
-Explanation with_probes(Explanation told, const Outcome& outcome) {
+Explanation with_probes(Explanation told, const harness::Outcome& outcome) {
     constexpr std::size_t most_probes = 3;
     if (told.story.empty()) return told;
     const ExplainedStep last = told.story.back();
-    const bool has_crashed = outcome.end == End::Crashed && last.position + 1 == outcome.log.size();
+    const bool has_crashed =
+        outcome.end == harness::End::Crashed && last.position + 1 == outcome.log.size();
     std::set<std::size_t> shown;
     for (const auto& [number, position, at, process] : outcome.probes | std::views::reverse) {
         const bool is_before = at <= last.at && (position <= last.position + 1 || has_crashed);
@@ -33,7 +34,7 @@ Explanation with_probes(Explanation told, const Outcome& outcome) {
             (process && !std::ranges::contains(told.story, process, &ExplainedStep::process)) ||
             !shown.insert(number).second)
             continue;
-        const Probe& probe = declared_probes().at(number);
+        const harness::Probe& probe = harness::declared_probes().at(number);
         const ExplainedStep step{
             at, process, fmt::format("PROBE: {} ({}:{})", probe.text, probe.file, probe.line),
             false, std::min(position, last.position)};
@@ -57,24 +58,24 @@ const Narrator& narrator_of(std::string_view service) {
                                         "--html why.html", "timeline"};
     static constexpr Narrator of_moves{tell_moves, tell_last_moves, add_faults_of_moves,
                                        "--verbose", "all steps"};
-    return engine_of(service).has_fault_plan ? of_events : of_moves;
+    return harness::engine_of(service).has_fault_plan ? of_events : of_moves;
 }
 
-Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
+Explanation explain(const harness::Outcome& outcome, const scenario::Resolved& settings,
                     const properties::Violation& violation) {
     Explanation told = narrator_of(settings.service).explain(outcome, settings, violation);
     const properties::ViolationKind* kind = find_kind(violation, outcome.is_of_adversary);
     if (kind != nullptr && kind->rule != properties::Rule::None &&
-        rules_of(settings.service).traits.runs_core)
+        harness::rules_of(settings.service).traits.runs_core)
         told.cause +=
             fmt::format(" This check demands a rule of today's design; see `{} explain {}`.",
-                        program_word(program_name()), name_of(kind->rule));
+                        text::program_word(harness::program_name()), name_of(kind->rule));
     return with_probes(told, outcome);
 }
 
-Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings) {
+Explanation last_steps(const harness::Outcome& outcome, const scenario::Resolved& settings) {
     if (outcome.log.empty()) return {};
     return with_probes(narrator_of(settings.service).last_steps(outcome, settings), outcome);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

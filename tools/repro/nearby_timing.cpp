@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Draws the shifts of one timing.
@@ -103,4 +103,4 @@ void let_run_on(scenario::Scenario& scenario) {
     scenario.run.faults_for = std::min(scenario.run.faults_for + more, scenario::limits::longest);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

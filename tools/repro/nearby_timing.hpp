@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Returns the scenario with the same faults, operations and moves at slightly other times, and
 /// with a slightly later end. A shrunk repro only just fails, so a harmless change of the code can
@@ -18,4 +18,4 @@ std::optional<scenario::Scenario> nearby_timing(const scenario::Scenario& scenar
 /// setting that only delays the failure would then look like a repair.
 void let_run_on(scenario::Scenario& scenario);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

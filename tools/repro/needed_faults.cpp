@@ -11,16 +11,16 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using Positions = std::vector<std::size_t>;
 
 constexpr std::uint64_t events_for_search = 10'000'000;
 
-Positions struck_until(const Outcome& outcome, sim::SimTime until) {
+Positions struck_until(const harness::Outcome& outcome, sim::SimTime until) {
     Positions struck;
-    for (const LoggedEvent& logged : outcome.log)
+    for (const harness::LoggedEvent& logged : outcome.log)
         if (const auto* started =
                 std::get_if<sim::FaultStarted>(std::get_if<sim::WorldEvent>(&logged.what));
             started != nullptr && logged.at <= until)
@@ -31,7 +31,7 @@ Positions struck_until(const Outcome& outcome, sim::SimTime until) {
 /// Runs the seed with some of its faults.
 class FewerFaults {
 public:
-    FewerFaults(const scenario::Scenario& scenario, const Outcome& outcome,
+    FewerFaults(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                 const properties::Violation& violation, const std::function<bool()>& stop)
         : seed_(outcome.seed), why_(fingerprint_of(outcome, violation)) {
         const scenario::Resolved settings = harness::resolve(scenario, seed_);
@@ -40,7 +40,7 @@ public:
         // Without a harmless fault, the same failure may come a little later.
         options_.until = violation.at + settings.longest_wait();
         options_.stop = stop;
-        if (outcome.end != End::Crashed)
+        if (outcome.end != harness::End::Crashed)
             suspect_ = suspect_with(pinned_, violation.at).value_or("");
     }
 
@@ -50,37 +50,37 @@ public:
         fewer.faults.clear();
         std::ranges::sort(faults);
         for (const std::size_t fault : faults) fewer.faults.push_back(pinned_.faults.at(fault));
-        const Outcome outcome = run_isolated(fewer, seed_, options_);
+        const harness::Outcome outcome = harness::run_isolated(fewer, seed_, options_);
         events_ += outcome.events;
-        is_stopped_ = outcome.end == End::OutOfTime;
+        is_stopped_ = outcome.end == harness::End::OutOfTime;
         const auto at = violated_at(outcome, why_, true);
-        if (!at || suspect_.empty() || outcome.end == End::Crashed) return at.has_value();
+        if (!at || suspect_.empty() || outcome.end == harness::End::Crashed) return at.has_value();
         events_ += outcome.events;
         return suspect_with(fewer, *at).value_or(suspect_) == suspect_;
     }
     /// As for the fault class "no-fault", the failure may come at any time.
     bool fails_without_faults() {
-        const auto until = std::exchange(options_.until, RunOptions().until);
+        const auto until = std::exchange(options_.until, harness::RunOptions().until);
         const bool fails = still_fails({});
         options_.until = until;
         return fails;
     }
     /// Some violations are found only when a wait ends, or the run.
-    void run_to_end() { options_.until = RunOptions().until; }
+    void run_to_end() { options_.until = harness::RunOptions().until; }
     bool gave_up() const { return is_stopped_ || events_ > events_for_search; }
 
 private:
     std::optional<std::string> suspect_with(const scenario::Scenario& scenario,
                                             sim::SimTime at) const {
-        return from_child([&] { return suspect_of(scenario, seed_, why_, at, options_); },
-                          options_.stop);
+        return harness::from_child([&] { return suspect_of(scenario, seed_, why_, at, options_); },
+                                   options_.stop);
     }
 
     scenario::Scenario pinned_;
     std::uint64_t seed_;
     Fingerprint why_;
     std::string suspect_;
-    RunOptions options_;
+    harness::RunOptions options_;
     std::uint64_t events_ = 0;
     bool is_stopped_ = false;
 };
@@ -100,7 +100,7 @@ bool leave_out_stretches(FewerFaults& trials, Positions& needed, std::size_t len
 
 }  // namespace
 
-bool needs_each_fault(const scenario::Scenario& scenario, const Outcome& outcome,
+bool needs_each_fault(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                       const properties::Violation& violation, const std::function<bool()>& stop) {
     const Positions struck = struck_until(outcome, violation.at);
     FewerFaults trials(scenario, outcome, violation, stop);
@@ -113,7 +113,8 @@ bool needs_each_fault(const scenario::Scenario& scenario, const Outcome& outcome
     return !trials.gave_up();
 }
 
-std::optional<Positions> needed_faults(const scenario::Scenario& scenario, const Outcome& outcome,
+std::optional<Positions> needed_faults(const scenario::Scenario& scenario,
+                                       const harness::Outcome& outcome,
                                        const properties::Violation& violation,
                                        const std::function<bool()>& stop) {
     Positions needed = struck_until(outcome, violation.at);
@@ -127,4 +128,4 @@ std::optional<Positions> needed_faults(const scenario::Scenario& scenario, const
     return trials.gave_up() ? std::nullopt : std::optional(needed);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

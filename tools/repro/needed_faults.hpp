@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Returns the positions in the plan of the faults that the violation needs: the seed fails in the
 /// same way with only these, but not if any one of them is left out. `outcome` must have a log, and
@@ -17,12 +17,12 @@ namespace lockstep::harness {
 /// Returns std::nullopt if `stop` ended the search, or if it would take more than a few seconds.
 /// That limit counts events, so the result is the same on every machine.
 std::optional<std::vector<std::size_t>> needed_faults(const scenario::Scenario& scenario,
-                                                      const Outcome& outcome,
+                                                      const harness::Outcome& outcome,
                                                       const properties::Violation& violation,
                                                       const std::function<bool()>& stop);
 
 /// True if the violation needs every earlier fault: it disappears whichever fault is removed.
-bool needs_each_fault(const scenario::Scenario& scenario, const Outcome& outcome,
+bool needs_each_fault(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                       const properties::Violation& violation, const std::function<bool()>& stop);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using properties::Concern;
@@ -63,9 +63,9 @@ std::string blame_settings(const scenario::Resolved& settings, PropertyId id) {
     for (const std::string& why :
          {blame_application(settings, traits), blame_limit(settings, traits)})
         if (!why.empty()) return why;
-    const ServiceEntry* service = find_service(settings.service);
-    const bool is_model =
-        service != nullptr && !service->built_in_as.empty() && !is_own_service(settings.service);
+    const harness::ServiceEntry* service = harness::find_service(settings.service);
+    const bool is_model = service != nullptr && !service->built_in_as.empty() &&
+                          !harness::is_own_service(settings.service);
     // The user can mend a failure of their own worker, even if the lock is one of our models.
     const bool is_workers = !settings.workload.worker.empty() &&
                             (traits.topic == Topic::Resource || traits.topic == Topic::LateAct ||
@@ -76,8 +76,8 @@ std::string blame_settings(const scenario::Resolved& settings, PropertyId id) {
 
 }  // namespace
 
-std::string why_it_never_passes(const Repro& repro, const Outcome& outcome) {
-    if (is_own_service(repro.scenario.service) && world::needs_base(repro.scenario))
+std::string why_it_never_passes(const Repro& repro, const harness::Outcome& outcome) {
+    if (harness::is_own_service(repro.scenario.service) && world::needs_base(repro.scenario))
         return "it needs the core of one other commit (service_settings.base)";
     if (!repro.fingerprint.property || is_intended(repro)) return "";
     const scenario::Resolved settings = harness::resolve(repro.scenario, outcome.seed);
@@ -92,4 +92,4 @@ std::string why_it_never_passes(const Repro& repro, const Outcome& outcome) {
     return blame_settings(settings, *repro.fingerprint.property);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// What a repair does to the scenario that a repro was shrunk from. Shrinking removes mistakes and
 /// shortens faults, so a setting may help the repro, and not that scenario.
@@ -25,4 +25,4 @@ struct OriginalTrial {
 OriginalTrial try_original(const Repro& repro, const std::vector<std::string>& sets,
                            const std::function<bool()>& stop);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

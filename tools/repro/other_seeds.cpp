@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 // The search is limited by steps and not by time, so that its result is the same on all machines.
@@ -34,7 +34,8 @@ bool needs_other_seeds(const Repro& repro, const Replay& own) {
     const bool code_has_changed = !own.same_digest && !own.edited && !own.untrustworthy;
     // The replay matches the stored run exactly, so there is no reason to try other seeds.
     if (own.same_digest && !own.edited) return false;
-    if (!(of_another_release(repro) || code_has_changed) || own.outcome.end == End::OutOfTime)
+    if (!(of_another_release(repro) || code_has_changed) ||
+        own.outcome.end == harness::End::OutOfTime)
         return false;
     if (own.result == Replay::Result::FailsAgain) return false;
     // Finding the intended failure with another seed would hide a failure that is not intended.
@@ -44,11 +45,12 @@ bool needs_other_seeds(const Repro& repro, const Replay& own) {
     return !is_intended(repro) || std::ranges::none_of(own.found, unintended);
 }
 
-Replay fatal_replay(const Repro& repro, const Outcome& outcome, const RunOptions& options) {
+Replay fatal_replay(const Repro& repro, const harness::Outcome& outcome,
+                    const harness::RunOptions& options) {
     Replay result;
     result.outcome = outcome;
-    add_last_results(
-        result.outcome, [&] { return run(repro.scenario, outcome.seed); }, options.stop);
+    harness::add_last_results(
+        result.outcome, [&] { return harness::run(repro.scenario, outcome.seed); }, options.stop);
     result.found = failures_in_replay(repro, result.outcome);
     const auto again = [&](const Fingerprint& found) { return covers(repro.fingerprint, found); };
     result.result = std::ranges::any_of(result.found, again) ? Replay::Result::FailsAgain
@@ -57,16 +59,17 @@ Replay fatal_replay(const Repro& repro, const Outcome& outcome, const RunOptions
 }
 
 /// Tries the replay in a child process first, and repeats it here only if the child survives.
-Replay replay_and_survive(const Repro& repro, const RunOptions& options) {
+Replay replay_and_survive(const Repro& repro, const harness::RunOptions& options) {
     Repro any_build = repro;
     any_build.build.clear();  // comparing builds would read the whole program
-    IsolatedJobs child([&](std::size_t) { return replay(any_build, options).outcome; });
+    harness::IsolatedJobs child([&](std::size_t) { return replay(any_build, options).outcome; });
     Replay result;
     result.outcome = child.run(0, options.stop);
     result.outcome.seed = repro.seed;
-    if (result.outcome.end == End::OutOfTime) return result;
-    return is_fatal(result.outcome.end_detail) ? fatal_replay(repro, result.outcome, options)
-                                               : replay(repro, options);
+    if (result.outcome.end == harness::End::OutOfTime) return result;
+    return harness::is_fatal(result.outcome.end_detail)
+               ? fatal_replay(repro, result.outcome, options)
+               : replay(repro, options);
 }
 
 /// Counts the tries of one kind.
@@ -83,7 +86,7 @@ struct Tries {
 /// Neighbour 2n is the repro with seed n. Neighbour 2n + 1 has timing n.
 class Neighbours {
 public:
-    Neighbours(Repro repro, const RunOptions& options)
+    Neighbours(Repro repro, const harness::RunOptions& options)
         : repro_(std::move(repro)),
           options_(options),
           child_([this](std::size_t number) { return judge(number); }) {
@@ -116,26 +119,27 @@ public:
         auto [result, outcome] = child_.run(number, options_.stop);
         brief.outcome = std::move(outcome);
         brief.outcome.seed = other.seed;
-        if (is_fatal(brief.outcome.end_detail)) return fatal_replay(other, brief.outcome, options_);
-        if (brief.outcome.end == End::OutOfTime) return brief;
+        if (harness::is_fatal(brief.outcome.end_detail))
+            return fatal_replay(other, brief.outcome, options_);
+        if (brief.outcome.end == harness::End::OutOfTime) return brief;
         if (!result) return in_full(other, brief);  // judge() threw
         brief.result = *result;
         return brief;
     }
 
     Replay in_full(const Repro& other, const Replay& brief) const {
-        return is_fatal(brief.outcome.end_detail) ? brief : replay(other, options_);
+        return harness::is_fatal(brief.outcome.end_detail) ? brief : replay(other, options_);
     }
 
 private:
-    JobResult<Replay::Result> judge(std::size_t number) const {
+    harness::JobResult<Replay::Result> judge(std::size_t number) const {
         Replay tried = replay(at(number).value_or(repro_));
         return {tried.result, std::move(tried.outcome)};
     }
 
     Repro repro_;
-    const RunOptions& options_;
-    Isolated<Replay::Result> child_;
+    const harness::RunOptions& options_;
+    harness::Isolated<Replay::Result> child_;
 };
 
 /// Other times cannot show that the repro's own faults hit. And a lock that is meant to fail may
@@ -160,9 +164,10 @@ void adopt_result(Replay& result, Replay tried) {
 
 }  // namespace
 
-Replay replay_any_seed(const Repro& repro, const RunOptions& options) {
+Replay replay_any_seed(const Repro& repro, const harness::RunOptions& options) {
     Replay result = replay_and_survive(repro, options);
-    if (is_fatal(result.outcome.end_detail) || !needs_other_seeds(repro, result)) return result;
+    if (harness::is_fatal(result.outcome.end_detail) || !needs_other_seeds(repro, result))
+        return result;
     Neighbours neighbours(repro, options);
     Tries seeds;
     Tries timings;
@@ -175,8 +180,8 @@ Replay replay_any_seed(const Repro& repro, const RunOptions& options) {
         Replay tried = neighbours.briefly(number, *other);
         (retimed ? result.other_timings : result.other_seeds) = ++tries.runs;
         tries.steps += tried.outcome.steps;
-        if (options.stop && options.stop()) tried.outcome.end = End::OutOfTime;
-        if (tried.outcome.end == End::OutOfTime) return tried;
+        if (options.stop && options.stop()) tried.outcome.end = harness::End::OutOfTime;
+        if (tried.outcome.end == harness::End::OutOfTime) return tried;
         if (retimed && !counts_if_retimed(tried.result, repro)) continue;
         if (tried.result == Replay::Result::Held) ++result.others_held;
         if (!says_more(tried.result, result.result, result.others_held)) continue;
@@ -187,4 +192,4 @@ Replay replay_any_seed(const Repro& repro, const RunOptions& options) {
     return result;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

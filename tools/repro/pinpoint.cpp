@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// How many more instants to test between the two where the failure rate rises most.
@@ -19,13 +19,13 @@ constexpr std::uint64_t finer = 8;
 class Variants {
 public:
     Variants(const scenario::Scenario& scenario, const scenario::Resolved& settings,
-             const Outcome& outcome, sim::SimTime violated)
+             const harness::Outcome& outcome, sim::SimTime violated)
         : pinned_(scenario::pinned(scenario, settings)),
           strikes_(pinned_.faults.size()),
           violated_(violated),
           latest_(sim::SimTime{} + settings.faults_for) {
         sim::SimTime last{};
-        for (const LoggedEvent& logged : outcome.log) {
+        for (const harness::LoggedEvent& logged : outcome.log) {
             const auto* world = std::get_if<sim::WorldEvent>(&logged.what);
             const auto* started = world ? std::get_if<sim::FaultStarted>(world) : nullptr;
             if (started == nullptr || logged.at > violated) continue;
@@ -79,7 +79,8 @@ private:
 class Prober {
 public:
     Prober(const Variants& variants, std::uint64_t seed, const properties::Violation& violation,
-           const PinpointPlan& plan, const std::function<void(const ExploreProgress&)>& on_progress)
+           const PinpointPlan& plan,
+           const std::function<void(const harness::ExploreProgress&)>& on_progress)
         : variants_(variants),
           seed_(seed),
           violation_(violation),
@@ -91,32 +92,33 @@ public:
                    std::vector<FailureChance>& chances) {
         std::vector<FailureChance> counted;
         for (const sim::SimTime from : instants) counted.push_back({from, 0, 0});
-        ExplorePlan explore_plan;
+        harness::ExplorePlan explore_plan;
         explore_plan.subjects = instants.size();
         explore_plan.seeds = plan_.runs;
         explore_plan.jobs = plan_.jobs;
         const std::uint64_t before = done_;
         const std::uint64_t total = before + instants.size() * plan_.runs + expected_after;
         const auto run_seed = [&](std::size_t subject, std::uint64_t number) {
-            RunOptions options;
+            harness::RunOptions options;
             options.until = variants_.until();
             // Each instant uses the same salts. Only the time from which they apply differs.
             options.reseeds = {{instants[subject], spread(number)}};
-            return run(variants_.from(instants[subject], number), seed_, options);
+            return harness::run(variants_.from(instants[subject], number), seed_, options);
         };
-        const auto on_outcome = [&](std::size_t subject, const Outcome& outcome) {
+        const auto on_outcome = [&](std::size_t subject, const harness::Outcome& outcome) {
             FailureChance& chance = counted[subject];
             ++chance.runs;
             if (fails(outcome)) ++chance.failed;
         };
-        const auto on_progress = [&](const ExploreProgress& progress) {
-            ExploreProgress all = progress;
+        const auto on_progress = [&](const harness::ExploreProgress& progress) {
+            harness::ExploreProgress all = progress;
             all.done += before;
             all.total = total;
             all.resumed += before;
             if (on_progress_) on_progress_(all);
         };
-        const Exploration exploration = explore(explore_plan, run_seed, on_outcome, on_progress);
+        const harness::Exploration exploration =
+            harness::explore(explore_plan, run_seed, on_outcome, on_progress);
         done_ += exploration.done;
         std::erase_if(counted, [](const FailureChance& chance) { return chance.runs == 0; });
         chances.insert(chances.end(), counted.begin(), counted.end());
@@ -126,7 +128,7 @@ public:
     }
 
 private:
-    bool fails(const Outcome& outcome) const {
+    bool fails(const harness::Outcome& outcome) const {
         for (const auto& report : outcome.reports)
             if (report.id == violation_.id && report.first)
                 return report.first->is_excused() == violation_.is_excused();
@@ -137,7 +139,7 @@ private:
     std::uint64_t seed_;
     const properties::Violation& violation_;
     const PinpointPlan& plan_;
-    const std::function<void(const ExploreProgress&)>& on_progress_;
+    const std::function<void(const harness::ExploreProgress&)>& on_progress_;
     std::uint64_t done_ = 0;
 };
 
@@ -203,9 +205,9 @@ std::pair<std::uint64_t, std::uint64_t> interval_95(std::uint64_t failed, std::u
     return {static_cast<std::uint64_t>(least), static_cast<std::uint64_t>(most)};
 }
 
-Pinpoint pinpoint(const scenario::Scenario& scenario, const Outcome& outcome,
+Pinpoint pinpoint(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                   const properties::Violation& violation, const PinpointPlan& plan,
-                  const std::function<void(const ExploreProgress&)>& on_progress) {
+                  const std::function<void(const harness::ExploreProgress&)>& on_progress) {
     const auto settings = harness::resolve(scenario, outcome.seed);
     Pinpoint out;
     out.violation = violation;
@@ -234,4 +236,4 @@ Pinpoint pinpoint(const scenario::Scenario& scenario, const Outcome& outcome,
     return out;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

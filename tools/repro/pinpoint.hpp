@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// A line of `lockstep pinpoint`: how often the run fails if everything random is drawn again from
 /// that instant on.
@@ -51,9 +51,9 @@ struct Pinpoint {
 ///
 /// The outcome must be that of (scenario, seed), have a log with messages, and contain the
 /// violation. The result does not depend on `jobs`.
-Pinpoint pinpoint(const scenario::Scenario& scenario, const Outcome& outcome,
+Pinpoint pinpoint(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                   const properties::Violation& violation, const PinpointPlan& plan,
-                  const std::function<void(const ExploreProgress&)>& on_progress);
+                  const std::function<void(const harness::ExploreProgress&)>& on_progress);
 
 /// Returns Wilson's 95% confidence interval for the failure rate: the lower and the upper bound, in
 /// per mille.
@@ -61,10 +61,10 @@ std::pair<std::uint64_t, std::uint64_t> interval_95(std::uint64_t failed, std::u
 
 /// Returns a bar chart of the failure rates, and the result in one sentence.
 std::string pinpoint_text(const Pinpoint& pinpoint, const std::vector<std::string>& process_names,
-                          const Paint& paint = {}, std::size_t width = 0);
+                          const text::Paint& paint = {}, std::size_t width = 0);
 /// The same, with only the first and the last bar and those around the jump.
 std::string short_pinpoint_text(const Pinpoint& pinpoint,
-                                const std::vector<std::string>& process_names, const Paint& paint,
-                                std::size_t width);
+                                const std::vector<std::string>& process_names,
+                                const text::Paint& paint, std::size_t width);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

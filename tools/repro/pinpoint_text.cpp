@@ -3,14 +3,14 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 constexpr std::uint64_t bar_width = 40;
 
 std::string subject_of(const std::vector<std::string>& names, sim::ProcessId process) {
     if (!process || process.value > names.size()) return "in the world,";
-    return printable(names[process.value - 1]);
+    return text::printable(names[process.value - 1]);
 }
 
 std::string percent(const FailureChance& chance) {
@@ -46,16 +46,17 @@ std::string verdict(const Pinpoint& p, const std::vector<std::string>& names) {
     }
     const FailureChance& before = p.chances[*p.jump - 1];
     const FailureChance& after = p.chances[*p.jump];
-    std::string text =
-        fmt::format("The failure rate jumps from {} to {} between {} and {}", percent(before),
-                    percent(after), seconds_text(before.from.ns), seconds_text(after.from.ns));
+    std::string text = fmt::format(
+        "The failure rate jumps from {} to {} between {} and {}", percent(before), percent(after),
+        text::seconds_text(before.from.ns), text::seconds_text(after.from.ns));
     if (!p.happened) return text + ".";
     const bool inside = p.happened->at > before.from && p.happened->at <= after.from;
     return fmt::format(
         "{}{} {} {}{}.", text,
-        inside ? ":" : fmt::format(". The next step, at {}:", seconds_text(p.happened->at.ns)),
-        subject_of(names, p.happened->process), printable(p.happened->text),
-        inside ? fmt::format(" (at {})", seconds_text(p.happened->at.ns)) : "");
+        inside ? ":"
+               : fmt::format(". The next step, at {}:", text::seconds_text(p.happened->at.ns)),
+        subject_of(names, p.happened->process), text::printable(p.happened->text),
+        inside ? fmt::format(" (at {})", text::seconds_text(p.happened->at.ns)) : "");
 }
 
 bool is_telling(const Pinpoint& p, std::size_t i) {
@@ -66,8 +67,8 @@ bool is_telling(const Pinpoint& p, std::size_t i) {
     return i % (p.chances.size() / without_jump + 1) == 0;
 }
 
-std::string chart_text(const Pinpoint& p, const std::vector<std::string>& names, const Paint& paint,
-                       std::size_t width, bool whole) {
+std::string chart_text(const Pinpoint& p, const std::vector<std::string>& names,
+                       const text::Paint& paint, std::size_t width, bool whole) {
     std::string out = fmt::format("{:>10}  {:>6}  {:>9}\n", "from", "fails", "95%");
     for (std::size_t i = 0; i < p.chances.size(); ++i) {
         if (!whole && !is_telling(p, i)) {
@@ -78,25 +79,25 @@ std::string chart_text(const Pinpoint& p, const std::vector<std::string>& names,
         const auto [least, most] = interval_95(chance.failed, chance.runs);
         const bool jump = p.jump && i == *p.jump;
         const std::string line = fmt::format(
-            "{:>10}  {:>6}  {:>3} - {:>3}  |{}|{}", seconds_text(chance.from.ns), percent(chance),
-            least / 10, (most + 9) / 10, bar(chance), jump ? "  <- here" : "");
-        out += jump ? paint(Tone::Bad, line) : line;
+            "{:>10}  {:>6}  {:>3} - {:>3}  |{}|{}", text::seconds_text(chance.from.ns),
+            percent(chance), least / 10, (most + 9) / 10, bar(chance), jump ? "  <- here" : "");
+        out += jump ? paint(text::Tone::Bad, line) : line;
         out += "\n";
     }
-    out += "\n" + wrapped(verdict(p, names), 0, width, paint, Tone::Strong) + "\n";
+    out += "\n" + text::wrapped(verdict(p, names), 0, width, paint, text::Tone::Strong) + "\n";
     return out;
 }
 
 }  // namespace
 
 std::string pinpoint_text(const Pinpoint& p, const std::vector<std::string>& names,
-                          const Paint& paint, std::size_t width) {
+                          const text::Paint& paint, std::size_t width) {
     return chart_text(p, names, paint, width, true);
 }
 
 std::string short_pinpoint_text(const Pinpoint& p, const std::vector<std::string>& names,
-                                const Paint& paint, std::size_t width) {
+                                const text::Paint& paint, std::size_t width) {
     return chart_text(p, names, paint, width, false);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

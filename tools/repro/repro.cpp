@@ -38,7 +38,7 @@
 #define LOCKSTEP_VERSION "0"
 #endif
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using scenario::Scenario;
@@ -98,9 +98,10 @@ std::string path_to(const std::string& name) {
 }
 
 /// Returns the labels of the planned faults that never started. The outcome must have a log.
-std::vector<std::string> never_started(const Outcome& outcome, const sim::FaultPlan& plan) {
+std::vector<std::string> never_started(const harness::Outcome& outcome,
+                                       const sim::FaultPlan& plan) {
     std::vector<bool> started(plan.size());
-    for (const LoggedEvent& logged : outcome.log)
+    for (const harness::LoggedEvent& logged : outcome.log)
         if (const auto* event = std::get_if<sim::WorldEvent>(&logged.what))
             if (const auto* fault = std::get_if<sim::FaultStarted>(event))
                 started.at(fault->fault) = true;
@@ -119,17 +120,18 @@ bool was_edited(const Repro& repro) {
 std::string plain_story(const std::string& story) {
     std::string plain;
     std::istringstream lines(story);
-    for (std::string line; std::getline(lines, line);) plain += printable(line) + "\n";
+    for (std::string line; std::getline(lines, line);) plain += text::printable(line) + "\n";
     return plain;
 }
 
 /// True if the file has the values and the seed for which its checksum was computed.
 bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checksum) {
-    const auto file = data::read_document(path);
+    const auto file = input::read_document(path);
     if (!file) return false;
     if (repro_checksum(file.value(), repro.seed) == checksum) return true;
     // The file may only have been formatted in another way.
-    const auto written = scenario::parse_scenario(file.value(), path, {default_service(), nullptr});
+    const auto written =
+        scenario::parse_scenario(file.value(), path, {harness::default_service(), nullptr});
     return written &&
            (repro_checksum(scenario::to_repro_toml(written.value()), repro.seed) == checksum ||
             has_former_checksum(file.value(), written.value(), checksum));
@@ -137,30 +139,31 @@ bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checks
 
 /// True if the counts in `outcome.faults` prove that every planned fault started. A network
 /// partition with several plan entries is counted only once, so such a plan always gives false.
-bool all_started(const Outcome& outcome, const sim::FaultPlan& plan) {
+bool all_started(const harness::Outcome& outcome, const sim::FaultPlan& plan) {
     return sim::count_whole_faults(plan) == plan.size() &&
-           std::all_of(outcome.faults.begin(), outcome.faults.end(),
-                       [](const FaultCount& count) { return count.started == count.planned; });
+           std::all_of(
+               outcome.faults.begin(), outcome.faults.end(),
+               [](const harness::FaultCount& count) { return count.started == count.planned; });
 }
 
 }  // namespace
 
 std::optional<OriginalRun> original_of(const scenario::ReproNote& note) {
     if (note.original.empty()) return std::nullopt;
-    OriginalRun run{restore_stray_bytes(note.original), {}, note.original_seed};
-    std::istringstream lines(restore_stray_bytes(note.original_sets));
+    OriginalRun run{text::restore_stray_bytes(note.original), {}, note.original_seed};
+    std::istringstream lines(text::restore_stray_bytes(note.original_sets));
     for (std::string set; std::getline(lines, set);) run.sets.push_back(set);
     return run;
 }
 
 std::string original_command(const OriginalRun& run, const std::string& verb,
                              const std::vector<std::string>& sets) {
-    std::string command =
-        fmt::format("{} {} {}", program_word(program_name()), verb, shell_path(run.scenario));
+    std::string command = fmt::format("{} {} {}", text::program_word(harness::program_name()), verb,
+                                      text::shell_path(run.scenario));
     std::vector<std::string> all = run.sets;
     all.insert(all.end(), sets.begin(), sets.end());
-    command += set_options(all);
-    return printable(command);
+    command += harness::set_options(all);
+    return text::printable(command);
 }
 
 std::string own_version() {
@@ -172,10 +175,10 @@ std::uint64_t repro_content(const Scenario& scenario) {
     values.name.clear();
     values.story.clear();
     values.repro.reset();
-    return content_hash(values);
+    return harness::content_hash(values);
 }
 
-Repro make_repro(const Scenario& pinned, const Outcome& outcome, const Fingerprint& why) {
+Repro make_repro(const Scenario& pinned, const harness::Outcome& outcome, const Fingerprint& why) {
     Repro repro;
     repro.scenario = pinned;
     repro.seed = outcome.seed;
@@ -184,7 +187,7 @@ Repro make_repro(const Scenario& pinned, const Outcome& outcome, const Fingerpri
     repro.fingerprint = why;
     repro.digest = outcome.digest;
     repro.content = repro_content(repro.scenario);
-    repro.build = build_id();
+    repro.build = harness::build_id();
     repro.version = own_version();
     return repro;
 }
@@ -203,8 +206,9 @@ std::string to_toml(const Repro& repro) {
                                          repro.build,
                                          repro.version};
     if (repro.original) {
-        scenario.repro->original = escape_stray_bytes(repro.original->scenario);
-        scenario.repro->original_sets = escape_stray_bytes(joined(repro.original->sets, "\n"));
+        scenario.repro->original = text::escape_stray_bytes(repro.original->scenario);
+        scenario.repro->original_sets =
+            text::escape_stray_bytes(joined(repro.original->sets, "\n"));
         scenario.repro->original_seed = repro.original->seed;
     }
     return scenario::to_repro_toml(scenario);
@@ -212,12 +216,13 @@ std::string to_toml(const Repro& repro) {
 
 Result<Repro> load_repro(const std::string& name) {
     const std::string path = path_to(name);
-    auto loaded = load_scenario(path, {});
+    auto loaded = harness::load_scenario(path, {});
     if (!loaded) {
-        if (path != name && std::ranges::count(embedded_files(), name, &CatalogueFile::name) > 0)
+        if (path != name &&
+            std::ranges::count(harness::embedded_files(), name, &harness::CatalogueFile::name) > 0)
             return Error{fmt::format("{0} is a built-in scenario, and no repro. To run one of its "
                                      "seeds, type: {1} run {0} --seed N",
-                                     name, program_name()),
+                                     name, harness::program_name()),
                          {}};
         if (auto newer = newer_that_cannot_be_read(path)) return *std::move(newer);
         return loaded.error();
@@ -261,10 +266,10 @@ Result<Repro> load_repro(const std::string& path, const std::vector<std::string>
                                      "setting of the scenario, or repro.seed",
                                      set),
                          {}};
-    auto changed = load_scenario(path_to(path), sets);
+    auto changed = harness::load_scenario(path_to(path), sets);
     if (!changed) return changed.error();
     Repro& tried = repro.value();
-    tried.needs_grant = !run_isolated(tried.scenario, tried.seed).exercise.no_grant;
+    tried.needs_grant = !harness::run_isolated(tried.scenario, tried.seed).exercise.no_grant;
     const bool same_end = changed.value().run.faults_for == tried.scenario.run.faults_for;
     if (same_end && changed.value() != tried.scenario) let_run_on(changed.value());
     tried.scenario = std::move(changed).value();
@@ -274,31 +279,31 @@ Result<Repro> load_repro(const std::string& path, const std::vector<std::string>
 
 std::string replay_doubt(const Repro& repro, const std::function<bool()>& stop) {
     const auto check_program = [](const Scenario& scenario) {
-        const auto objection = check_service(scenario);
-        return objection ? objection : check_names(scenario);
+        const auto objection = harness::check_service(scenario);
+        return objection ? objection : harness::check_names(scenario);
     };
     const auto read =
-        scenario::parse_scenario(to_toml(repro), "", {default_service(), check_program});
+        scenario::parse_scenario(to_toml(repro), "", {harness::default_service(), check_program});
     if (!read) return "the repro cannot be read: " + read.error().message;
     if (!parse_fingerprint(read.value().repro->fingerprint))
         return "the repro's fingerprint cannot be read";
-    const auto wanted = [&](const Outcome& outcome) {
+    const auto wanted = [&](const harness::Outcome& outcome) {
         return failed_at(outcome, repro.fingerprint, true) ||
                violated_at(outcome, repro.fingerprint, true);
     };
     const auto job = [&] { return harness::run(read.value(), read.value().repro->seed); };
     // Only the child has the names that a fingerprint may need.
-    Isolated<bool> child([&](std::size_t) {
-        Outcome own = job();
+    harness::Isolated<bool> child([&](std::size_t) {
+        harness::Outcome own = job();
         const bool fails_so = wanted(own);
-        return JobResult<bool>{fails_so, std::move(own)};
+        return harness::JobResult<bool>{fails_so, std::move(own)};
     });
     auto [is_wanted, outcome] = child.run(0, stop);
-    if (repro.fingerprint.property) add_last_results(outcome, job, stop);
-    if (outcome.end == End::OutOfTime || (stop && stop())) return "";
+    if (repro.fingerprint.property) harness::add_last_results(outcome, job, stop);
+    if (outcome.end == harness::End::OutOfTime || (stop && stop())) return "";
     if (is_wanted ? !*is_wanted : !wanted(outcome))
         return "the repro does not fail in this way when it is replayed";
-    if (!is_fatal(outcome.end_detail) && outcome.digest != repro.digest)
+    if (!harness::is_fatal(outcome.end_detail) && outcome.digest != repro.digest)
         return "the repro gives another run when it is replayed";
     return "";
 }
@@ -318,23 +323,23 @@ bool is_intended(const Repro& repro) {
                      properties::code_of(*repro.fingerprint.property)) != expected.end();
 }
 
-Status status_of(Replay::Result result) {
+harness::Status status_of(Replay::Result result) {
     using enum Replay::Result;
-    if (result == Held) return Status::Passed;
-    if (result == InDoubt) return Status::Inconclusive;
-    return result == NoLongerExercises ? Status::Undecided : Status::Failed;
+    if (result == Held) return harness::Status::Passed;
+    if (result == InDoubt) return harness::Status::Inconclusive;
+    return result == NoLongerExercises ? harness::Status::Undecided : harness::Status::Failed;
 }
 
-Verdict verdict_of(const Replay& replay) {
-    Verdict verdict;
+harness::OverallVerdict verdict_of(const Replay& replay) {
+    harness::OverallVerdict verdict;
     verdict.add(status_of(replay.result), "the replay");
-    if (replay.untrustworthy) verdict.add(Status::Inconclusive, "the digest differs");
+    if (replay.untrustworthy) verdict.add(harness::Status::Inconclusive, "the digest differs");
     return verdict;
 }
 
-std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome) {
+std::vector<Fingerprint> failures_in_replay(const Repro& repro, const harness::Outcome& outcome) {
     std::vector<Fingerprint> all = all_fingerprints(outcome);
-    if (outcome.end != End::Crashed && outcome.end != End::Stuck) return all;
+    if (outcome.end != harness::End::Crashed && outcome.end != harness::End::Stuck) return all;
     const auto intended = harness::resolve(repro.scenario, repro.seed).expected_violations;
     std::erase_if(all, [&](const Fingerprint& why) {
         return why.property && std::ranges::count(intended, properties::code_of(*why.property)) > 0;
@@ -345,16 +350,17 @@ std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& o
 namespace {
 
 /// If the run is excused, but fails without the cause of its excuse, that becomes its result.
-bool adopt_failing_control(const Repro& repro, const RunOptions& options, Replay& own) {
-    const auto control = control_of(repro.scenario, own.outcome, [&](const Scenario& scenario) {
-        return run(scenario, repro.seed, {.stop = options.stop});
-    });
+bool adopt_failing_control(const Repro& repro, const harness::RunOptions& options, Replay& own) {
+    const auto control =
+        harness::control_of(repro.scenario, own.outcome, [&](const Scenario& scenario) {
+            return harness::run(scenario, repro.seed, {.stop = options.stop});
+        });
     if (!control) return false;
     Repro without = repro;
     without.scenario = control->scenario;
     Replay tried = replay(without, options);
-    if (tried.outcome.end == End::OutOfTime) own.outcome.end = End::OutOfTime;
-    if (status_of(tried.result) != Status::Failed) return false;
+    if (tried.outcome.end == harness::End::OutOfTime) own.outcome.end = harness::End::OutOfTime;
+    if (status_of(tried.result) != harness::Status::Failed) return false;
     own.result = tried.result;
     own.outcome = std::move(tried.outcome);
     own.found = std::move(tried.found);
@@ -365,21 +371,21 @@ bool adopt_failing_control(const Repro& repro, const RunOptions& options, Replay
 
 }  // namespace
 
-Replay replay(const Repro& repro, const RunOptions& options) {
+Replay replay(const Repro& repro, const harness::RunOptions& options) {
     Replay replay;
     replay.outcome = harness::run(repro.scenario, repro.seed, options);
-    replay.same_build = !repro.build.empty() && repro.build == build_id();
+    replay.same_build = !repro.build.empty() && repro.build == harness::build_id();
     replay.same_digest = replay.outcome.digest == repro.digest;
     replay.edited = was_edited(repro);
     replay.doubtful = doubtful_fingerprints(replay.outcome);
     const bool as_it_was = !replay.edited && options.reseeds.empty() && !options.until;
     replay.untrustworthy = replay.same_build && as_it_was && !replay.same_digest &&
-                           replay.outcome.end != End::OutOfTime;
+                           replay.outcome.end != harness::End::OutOfTime;
     const auto resolved = harness::resolve(repro.scenario, repro.seed);
     const auto& intended = resolved.expected_violations;
     std::vector<Fingerprint> all = failures_in_replay(repro, replay.outcome);
     if (repro.fingerprint.cause) add_causes(all, repro.scenario, repro.seed, options);
-    if (options.stop && options.stop()) replay.outcome.end = End::OutOfTime;
+    if (options.stop && options.stop()) replay.outcome.end = harness::End::OutOfTime;
     // The very same run has the same failure, even if another release named another cause.
     Fingerprint wanted = repro.fingerprint;
     if (replay.same_digest && of_another_release(repro)) wanted.cause.reset();
@@ -405,7 +411,7 @@ Replay replay(const Repro& repro, const RunOptions& options) {
     }
     const bool idle = repro.needs_grant && replay.outcome.exercise.no_grant;
     if (all_started(replay.outcome, resolved.plan) && !idle) return replay;
-    RunOptions logged = options;
+    harness::RunOptions logged = options;
     logged.keep_log = true;
     replay.missed =
         never_started(replay.outcome.log.empty() ? harness::run(repro.scenario, repro.seed, logged)
@@ -415,4 +421,4 @@ Replay replay(const Repro& repro, const RunOptions& options) {
     return replay;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// The run that was shrunk to a repro.
 struct OriginalRun {
@@ -50,7 +50,8 @@ std::uint64_t repro_content(const scenario::Scenario& scenario);
 std::string own_version();
 
 /// Makes a repro from a failing run. The fault plan of `pinned` must be written out already.
-Repro make_repro(const scenario::Scenario& pinned, const Outcome& outcome, const Fingerprint& why);
+Repro make_repro(const scenario::Scenario& pinned, const harness::Outcome& outcome,
+                 const Fingerprint& why);
 /// Returns the repro as the text of a file. The story is a comment at its top.
 std::string to_toml(const Repro& repro);
 /// Reads a repro file. Returns an error if the file is not valid, has no [repro], or was written by
@@ -84,7 +85,7 @@ struct Replay {
         InDoubt,  ///< no failure, but the violations in `doubtful` make the run inconclusive
     };
     Result result = Result::Held;
-    Outcome outcome;
+    harness::Outcome outcome;
     std::vector<Fingerprint> found;
     bool same_build = false;
     bool same_digest = false;
@@ -103,18 +104,18 @@ struct Replay {
     std::vector<Fingerprint> doubtful = {};  ///< see doubtful_fingerprints()
     std::vector<std::string> left_out = {};  ///< the faults that a control run lacks
 };
-Status status_of(Replay::Result result);
-Verdict verdict_of(const Replay& replay);
+harness::Status status_of(Replay::Result result);
+harness::OverallVerdict verdict_of(const Replay& replay);
 /// Returns all_fingerprints(). After a bad end, leaves out the violations that [[expect]] names,
 /// so that a run which crashes never counts as intended.
-std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome);
+std::vector<Fingerprint> failures_in_replay(const Repro& repro, const harness::Outcome& outcome);
 /// Runs a repro again. Ignores violations that [[expect]] names, except those of the property in
 /// the repro's own fingerprint.
-Replay replay(const Repro& repro, const RunOptions& options = {});
+Replay replay(const Repro& repro, const harness::RunOptions& options = {});
 /// Like replay(). But if the code has changed the run, and its seed no longer shows the failure,
 /// tries other seeds and nearby timings until one does. The facts about the digest are always those
 /// of the repro's own run.
-Replay replay_any_seed(const Repro& repro, const RunOptions& options = {});
+Replay replay_any_seed(const Repro& repro, const harness::RunOptions& options = {});
 
 /// The first difference between the events of a run and those of another run.
 struct EventDifference {
@@ -125,8 +126,8 @@ struct EventDifference {
 /// Compares a run with a file that `lockstep run --events` wrote. Returns the first event that
 /// differs, or std::nullopt if all are the same. Ignores messages and notes. `outcome` must have a
 /// log. It is an error if the file has no events, or events of another scenario.
-Result<std::optional<EventDifference>> compare_events(const Outcome& outcome,
+Result<std::optional<EventDifference>> compare_events(const harness::Outcome& outcome,
                                                       const scenario::Scenario& scenario,
                                                       const std::string& path);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

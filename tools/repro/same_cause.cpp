@@ -3,18 +3,18 @@
 #include "harness/services.hpp"
 #include "tools/repro/narrator.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// For the adversary and for audits, the kind of violation is all that decides the cause.
 bool can_have_suspect(const scenario::Scenario& scenario, const Fingerprint& why) {
     return why.property && properties::judged_by_events(*why.property) &&
-           engine_of(scenario.service).has_fault_plan;
+           harness::engine_of(scenario.service).has_fault_plan;
 }
 
 }  // namespace
 
-std::string suspect_in(const scenario::Scenario& scenario, const Outcome& logged,
+std::string suspect_in(const scenario::Scenario& scenario, const harness::Outcome& logged,
                        const Fingerprint& why) {
     const properties::Violation* found = violation_of(logged, why);
     if (found == nullptr || !can_have_suspect(scenario, why)) return "";
@@ -26,17 +26,17 @@ std::string suspect_in(const scenario::Scenario& scenario, const Outcome& logged
 }
 
 std::string suspect_of(const scenario::Scenario& scenario, std::uint64_t seed,
-                       const Fingerprint& why, sim::SimTime at, RunOptions options) {
+                       const Fingerprint& why, sim::SimTime at, harness::RunOptions options) {
     if (!can_have_suspect(scenario, why)) return "";
     options.keep_log = options.keep_messages = true;
     options.until = at + milliseconds(1);
-    Outcome logged = run(scenario, seed, options);
+    harness::Outcome logged = harness::run(scenario, seed, options);
     // Some violations are found only at the end of the run.
-    if (logged.end == End::Cut && !violated_at(logged, why, true)) {
-        options.until = RunOptions().until;
-        logged = run(scenario, seed, options);
+    if (logged.end == harness::End::Cut && !violated_at(logged, why, true)) {
+        options.until = harness::RunOptions().until;
+        logged = harness::run(scenario, seed, options);
     }
     return suspect_in(scenario, logged, why);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -10,7 +10,7 @@
 #include <span>
 #include <tuple>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 enum class Gravity : std::uint8_t { Safety, BadEnd, Other };
@@ -38,8 +38,8 @@ auto rank_beside(const Explainable& one, const std::vector<Fingerprint>& chosen)
 
 }  // namespace
 
-std::string leading_name(const Failure& failure) {
-    const std::vector<std::string> names = kind_names(failure);
+std::string leading_name(const harness::Failure& failure) {
+    const std::vector<std::string> names = harness::kind_names(failure);
     if (failure.violated.empty()) return names.empty() ? "" : names.front();
     const auto leading =
         std::ranges::min_element(failure.violated, {}, [](const properties::Report& report) {
@@ -69,4 +69,4 @@ std::vector<std::size_t> order_of_explaining(const std::vector<Explainable>& can
     return order;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

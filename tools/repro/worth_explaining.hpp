@@ -9,11 +9,11 @@
 
 /// Chooses the failures of an exploration that get an explanation. One bug often breaks many
 /// promises in the same run, and must not use up all explanations.
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Returns the failure that stands for the whole run, as one of kind_names(): the earliest
 /// violation of safety, or else the bad end, or else the earliest violation.
-std::string leading_name(const Failure& failure);
+std::string leading_name(const harness::Failure& failure);
 
 struct Explainable {
     Fingerprint why;
@@ -29,4 +29,4 @@ struct Explainable {
 std::vector<std::size_t> order_of_explaining(const std::vector<Explainable>& candidates,
                                              std::size_t explained);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

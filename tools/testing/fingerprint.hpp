@@ -10,7 +10,7 @@
 #include <type_traits>
 
 /// Compares the user's services and values, which need no operator==.
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Fingerprints of two objects can be compared only if both are exact.
 struct Fingerprint {
@@ -104,4 +104,4 @@ void Fingerprint::add(const T& value) {
     }
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

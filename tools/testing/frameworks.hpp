@@ -15,7 +15,7 @@
 
 /// Connects to the test framework whose header was included before this one. A failure can then
 /// name its test, and a failed assertion in a worker gets a story.
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 enum class Framework : std::uint8_t { Catch, Google };
 bool name_tests_by(Framework framework, std::string (*current_test)()) noexcept;
@@ -172,4 +172,4 @@ inline const bool named_by_google =
 
 #endif
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -19,10 +19,10 @@
 /// thread only.
 namespace lockstep {
 
-namespace own {
+namespace tools::testing {
 struct Plan;
 class Search;
-}  // namespace own
+}  // namespace tools::testing
 
 class Promise;
 class Test;
@@ -56,7 +56,7 @@ std::ostream& operator<<(std::ostream& out, const CheckResult& result);
 /// The results of one run or of many.
 class Runs {
 public:
-    explicit Runs(std::shared_ptr<own::Search> search);
+    explicit Runs(std::shared_ptr<tools::testing::Search> search);
     /// Also demands your own promises, and that no worker has thrown or ended in a deadlock.
     [[nodiscard]] CheckResult check(const Promise& promise) const;
     /// Returns the report of a check that has failed, for runs whose scenario was drawn. Writes the
@@ -72,7 +72,7 @@ public:
     friend std::ostream& operator<<(std::ostream& out, const Runs& runs);
 
 private:
-    std::shared_ptr<own::Search> search_;
+    std::shared_ptr<tools::testing::Search> search_;
 };
 
 /// One promise or several. It is also a matcher for CHECK_THAT of Catch2 2 and 3.
@@ -201,10 +201,10 @@ public:
     [[nodiscard]] Runs run(std::uint64_t seed) const;
 
 private:
-    friend struct own::Plan;
-    Test changed(const std::function<void(own::Plan&)>& change) const;
+    friend struct tools::testing::Plan;
+    Test changed(const std::function<void(tools::testing::Plan&)>& change) const;
 
-    std::shared_ptr<const own::Plan> plan_;
+    std::shared_ptr<const tools::testing::Plan> plan_;
 };
 
 /// Makes the test a scenario of this name for cli_main(), which needs the target lockstep::cli.

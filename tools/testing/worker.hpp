@@ -22,7 +22,7 @@
 /// What your worker and your promises see of the simulated world.
 namespace lockstep {
 
-namespace own {
+namespace tools::testing {
 
 /// All whole numbers are stored as one type, and so are all texts.
 template <class T>
@@ -99,7 +99,7 @@ RemoteCall remote_call(const Function& function) {
     throw std::logic_error(std::string(function) + " works only in verify() and explore()");
 }
 
-}  // namespace own
+}  // namespace tools::testing
 
 /// What became of a write or a call. True if it is confirmed.
 struct Answer {
@@ -151,42 +151,46 @@ public:
         comes_from(line, {});
         const std::any* value = get(key, token);
         if (value == nullptr) return std::nullopt;
-        return own::value_as<T>(*value, key);
+        return tools::testing::value_as<T>(*value, key);
     }
     /// Writes a value that depends on this worker's last read of the key. If another worker has
     /// written since that read, its update is lost.
     template <class T>
     Answer write(std::string_view key, T value, Token token = no_token,
                  int line = __builtin_LINE()) {
-        return send(key, own::Stored<T>(std::move(value)), token, own::Writing::Update, line);
+        return send(key, tools::testing::Stored<T>(std::move(value)), token,
+                    tools::testing::Writing::Update, line);
     }
     /// Writes a value that is meant to replace whatever is there, such as the leader's name.
     template <class T>
     Answer overwrite(std::string_view key, T value, Token token = no_token,
                      int line = __builtin_LINE()) {
-        return send(key, own::Stored<T>(std::move(value)), token, own::Writing::Overwrite, line);
+        return send(key, tools::testing::Stored<T>(std::move(value)), token,
+                    tools::testing::Writing::Overwrite, line);
     }
     /// Like write(), but does not wait for the answer.
     template <class T>
     void write_async(std::string_view key, T value, Token token = no_token,
                      int line = __builtin_LINE()) {
-        send(key, own::Stored<T>(std::move(value)), token, own::Writing::Async, line);
+        send(key, tools::testing::Stored<T>(std::move(value)), token,
+             tools::testing::Writing::Async, line);
     }
     /// Waits for this turn's asynchronous writes since the last flush. True if all are confirmed.
     virtual Answer flush() = 0;
 
 private:
     template <class T>
-    Answer send(std::string_view key, T value, Token token, own::Writing how, int line) {
-        own::Fingerprint print;
+    Answer send(std::string_view key, T value, Token token, tools::testing::Writing how, int line) {
+        tools::testing::Fingerprint print;
         print.add(value);
         comes_from(line, print);
         return put(key, std::move(value), token, how);
     }
     /// The line of the user's code that makes the next request, and the value that it writes.
-    virtual void comes_from(int /*line*/, const own::Fingerprint& /*value*/) {}
+    virtual void comes_from(int /*line*/, const tools::testing::Fingerprint& /*value*/) {}
     virtual const std::any* get(std::string_view key, Token token) = 0;
-    virtual Answer put(std::string_view key, std::any value, Token token, own::Writing how) = 0;
+    virtual Answer put(std::string_view key, std::any value, Token token,
+                       tools::testing::Writing how) = 0;
 };
 
 /// One process of your application. Your function is one turn of it, and is called again and again.
@@ -223,7 +227,8 @@ public:
     auto remote(std::string_view name, Function function) {
         using Result = std::decay_t<std::invoke_result_t<Function&, Service&>>;
         std::any result;
-        const Answer answer = call_service(name, own::remote_call<Service>(function), result);
+        const Answer answer =
+            call_service(name, tools::testing::remote_call<Service>(function), result);
         if constexpr (std::is_void_v<Result>) {
             return answer;
         } else {
@@ -262,7 +267,7 @@ public:
     /// crashes.
     template <class T>
     T& shared() {
-        T& facts = own::made<T>(shared_slot(typeid(T)));
+        T& facts = tools::testing::made<T>(shared_slot(typeid(T)));
         if constexpr (std::has_unique_object_representations_v<T>)
             shared_as_bytes(typeid(T), std::as_bytes(std::span(&facts, 1)));
         return facts;
@@ -272,11 +277,14 @@ private:
     virtual std::any& shared_slot(const std::type_info& type) = 0;
     /// These bytes are the whole value, so a search can recognise it.
     virtual void shared_as_bytes(const std::type_info&, std::span<const std::byte>) {}
-    virtual Answer call_service(std::string_view, const own::RemoteCall&, std::any& /*result*/) {
-        own::not_offered("remote()");
+    virtual Answer call_service(std::string_view, const tools::testing::RemoteCall&,
+                                std::any& /*result*/) {
+        tools::testing::not_offered("remote()");
     }
     virtual void calls_from(const char* /*file*/, int /*line*/) {}
-    virtual Task start_task(const std::function<void()>&) { own::not_offered("spawn()"); }
+    virtual Task start_task(const std::function<void()>&) {
+        tools::testing::not_offered("spawn()");
+    }
 };
 
 /// The true state of a run, as a promise sees it: at once, and without faults.
@@ -286,7 +294,7 @@ public:
 
     template <class T = std::int64_t>
     T value(std::string_view key) const {
-        return own::value_as<T>(get(key), key);
+        return tools::testing::value_as<T>(get(key), key);
     }
     /// Returns the keys that have been written, in alphabetical order.
     virtual std::vector<std::string> keys() const = 0;
@@ -294,16 +302,18 @@ public:
     virtual const std::vector<std::string>& effects() const = 0;
     template <class T>
     const T& shared() const {
-        return own::made<T>(shared_slot(typeid(T)));
+        return tools::testing::made<T>(shared_slot(typeid(T)));
     }
     /// Returns a service that workers call with Worker::remote.
     template <class Service>
     const Service& remote() const {
-        return own::made<Service>(service_slot(typeid(Service)));
+        return tools::testing::made<Service>(service_slot(typeid(Service)));
     }
 
 private:
-    virtual std::any& service_slot(const std::type_info&) const { own::not_offered("remote()"); }
+    virtual std::any& service_slot(const std::type_info&) const {
+        tools::testing::not_offered("remote()");
+    }
     virtual const std::any& get(std::string_view key) const = 0;
     virtual std::any& shared_slot(const std::type_info& type) const = 0;
 };

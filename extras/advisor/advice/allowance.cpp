@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// Without a log, one stop a month is longer than this, and a tenth of them ten times as long.
@@ -37,14 +37,14 @@ double chance_of_longer(const std::vector<double>& fatal, double least_s, int po
 
 }  // namespace
 
-double unseen_losses(const Setting& setting, const Sweep& sweep) {
+double unseen_losses(const lease::Setting& setting, const Sweep& sweep) {
     // A renewal that is sent as an outage ends helps only if its answer arrives before the
     // holder's deadline. So the time for that answer shortens the outage that the holder survives.
     const Duration answer = std::max(sweep.round_trips.slow, usual_answer({}));
     return unseen_losses(
         Tolerance(setting, Harm::Kind::Pause, sweep.drift).fatal_lengths(),
         Tolerance(setting, Harm::Kind::Outage, sweep.drift, answer).fatal_lengths(),
-        in_seconds(setting.lease), sweep);
+        lease::in_seconds(setting.lease), sweep);
 }
 
 double unseen_by_margin(double losses, double losses_with_margin) {
@@ -55,23 +55,23 @@ double unseen_by_margin(double losses, double losses_with_margin) {
 
 double unseen_losses(const std::vector<double>& of_pauses, const std::vector<double>& of_outages,
                      double lease_s, const Sweep& sweep) {
-    double losses = chance_of_longer(of_pauses, monthly_stop_s, 1) * in_months(halving_log) /
-                    in_months(sweep.observed + halving_log);
+    double losses = chance_of_longer(of_pauses, monthly_stop_s, 1) * lease::in_months(halving_log) /
+                    lease::in_months(sweep.observed + halving_log);
     for (const Input& input : sweep.inputs) {
         if (!input.measured || !has_stops(input)) continue;
         const Duration observed = input.observed.ns > 0 ? input.observed : assumed_disk_log;
         const Duration record = input.kind() == Input::Kind::Pauses ? fastest_record : telling_log;
         const double a_month =
-            1 / in_months(std::max(observed, record)) +
+            1 / lease::in_months(std::max(observed, record)) +
             static_cast<double>(open_ended(input)) /
-                in_months(may_be_one_incident(input) ? excerpt_recurs : observed);
+                lease::in_months(may_be_one_incident(input) ? excerpt_recurs : observed);
         losses +=
             a_month * chance_of_longer(input.kind() == Input::Kind::Pauses ? of_pauses : of_outages,
-                                       in_seconds(input.longest), 3);
+                                       lease::in_seconds(input.longest), 3);
     }
     const bool is_daring =
-        sweep.observed < telling_log && lease_s < in_seconds(shortest_usual_lease);
+        sweep.observed < telling_log && lease_s < lease::in_seconds(shortest_usual_lease);
     return is_daring ? losses * daring_factor : losses;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 AnswerLine basis_line(std::string label, std::string text, AnswerLine::Rank rank) {
@@ -34,7 +34,7 @@ AnswerLine reader_line(const AccountLine& said) {
                        !(said.kind == "note" && said.of != Input::Kind::Disk);
     return {AnswerLine::Kind::Warning,
             said.source + ": " + said.text,
-            unreadable ? harness::Tone::Bad : harness::Tone::Plain,
+            unreadable ? text::Tone::Bad : text::Tone::Plain,
             false,
             unreadable ? AnswerLine::Rank::Caveat
             : minor    ? AnswerLine::Rank::Detail
@@ -54,9 +54,9 @@ std::string rates_text(const Prices& prices) {
 }
 
 std::string loss_cost_text(const Prices& prices) {
-    if (prices.loss_cost_stated) return "an expiry costs " + cost_text(prices.loss_cost_s);
+    if (prices.loss_cost_stated) return "an expiry costs " + lease::cost_text(prices.loss_cost_s);
     if (prices.loss_cost_s == 0) return "expiries within your target cost nothing (--loss-cost)";
-    return fmt::format("an expiry costs {} (--loss-cost)", cost_text(prices.loss_cost_s));
+    return fmt::format("an expiry costs {} (--loss-cost)", lease::cost_text(prices.loss_cost_s));
 }
 
 /// Lists the inputs that do not come from files. The line with the prices has the other two.
@@ -68,15 +68,15 @@ std::string assumed_inputs_text(const Sweep& sweep, bool priced) {
         const bool counts = input.kind() != Input::Kind::Deploys || !sweep.deploys_by_default;
         if (!input.measured && input.kind() != Input::Kind::LostLeases && !(priced && has_price) &&
             counts)
-            parts.push_back(input.name + " " + harness::printable(input.said));
+            parts.push_back(input.name + " " + text::printable(input.said));
     }
     if (sweep.drift.value != 0) parts.push_back("drift " + scenario::text_of(sweep.drift));
     return joined(parts, "; ");
 }
 
 /// True if the answer rests on events as the simulation happened to count them.
-bool rests_on_counts(const Sweep& sweep, const std::vector<Want>& wants) {
-    const auto is_counted = [](const Want& want) {
+bool rests_on_counts(const Sweep& sweep, const std::vector<lease::Want>& wants) {
+    const auto is_counted = [](const lease::Want& want) {
         return figure_of(*want.metric) == &Figures::without_holder;
     };
     return std::ranges::any_of(wants, is_counted) ||
@@ -95,7 +95,7 @@ std::string why_span_is_short(const Input& input, Duration span) {
                          rough_span(span), rough_span(input.observed), input.name);
     const auto source = assumed_source(input);
     if (!source || source->per_day <= 0) return "";
-    const double expected = source->per_day * in_seconds(span) / 86'400;
+    const double expected = source->per_day * lease::in_seconds(span) / 86'400;
     constexpr double too_few = 5;
     constexpr double enough = 20;
     constexpr double longest_span_days = 4'000;
@@ -109,15 +109,14 @@ std::string why_span_is_short(const Input& input, Duration span) {
 }  // namespace
 
 std::string rough_span(Duration span) {
-    const double days = in_seconds(span) / 86'400;
-    if (span < seconds(120)) return seconds_text(in_seconds(span));
-    if (span < seconds(3'600)) return fmt::format("{:.0f} min", in_seconds(span) / 60);
+    const double days = lease::in_seconds(span) / 86'400;
+    if (span < seconds(120)) return seconds_text(lease::in_seconds(span));
+    if (span < seconds(3'600)) return fmt::format("{:.0f} min", lease::in_seconds(span) / 60);
     return days < 2 ? long_span(span) : fmt::format("{:.0f} days", days);
 }
 
 AnswerLine warning_line(std::string text, AnswerLine::Rank rank) {
-    return {
-        AnswerLine::Kind::Warning, std::move(text), harness::Tone::Warn, false, rank, "warning"};
+    return {AnswerLine::Kind::Warning, std::move(text), text::Tone::Warn, false, rank, "warning"};
 }
 
 std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& conclusions,
@@ -171,7 +170,7 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
     return lines;
 }
 
-std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>& wants) {
+std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<lease::Want>& wants) {
     std::vector<AnswerLine> lines;
     if (!sweep.whole)
         lines.push_back(warning_line(
@@ -189,4 +188,4 @@ std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>&
     return lines;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -16,10 +16,10 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
-std::string row_name(Setting setting, const Sweep& sweep) {
+std::string row_name(lease::Setting setting, const Sweep& sweep) {
     setting.name.clear();
     return setting_label(setting, sweep);
 }
@@ -85,10 +85,10 @@ std::vector<const SettingResult*> range_rows(const SettingResult* recommended,
     std::vector<const SettingResult*> rows = listed_rows(sweep);
     if (sweep.results.size() <= steps + 1) return rows;
     const auto value = [&sweep](const SettingResult& one) {
-        return std::max(parameter(one.setting, sweep.axes.front()), milliseconds(1));
+        return std::max(lease::parameter(one.setting, sweep.axes.front()), milliseconds(1));
     };
     const auto [low, high] = std::ranges::minmax_element(sweep.results, {}, value);
-    const Choice range{Choice::Kind::Range, value(*low), value(*high), {}, {}};
+    const lease::Choice range{lease::Choice::Kind::Range, value(*low), value(*high), {}, {}};
     std::vector<const SettingResult*> shown{recommended};
     for (const Duration step : range.round_values({}, steps))
         shown.push_back(
@@ -102,32 +102,32 @@ std::vector<const SettingResult*> range_rows(const SettingResult* recommended,
 }
 
 /// Says in a few words why fits_inputs() is false.
-std::string misfit_text(const Setting& setting, const Sweep& sweep) {
-    if (!why_unfit(setting, sweep.round_trips).empty()) return "no room for --rtt";
-    return overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest)
+std::string misfit_text(const lease::Setting& setting, const Sweep& sweep) {
+    if (!lease::why_unfit(setting, sweep.round_trips).empty()) return "no room for --rtt";
+    return lease::overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest)
                ? "not safe"
                : "no room for a reply";
 }
 
 /// Returns why the setting is not allowed, or an empty text.
 std::string objection_to(const SettingResult& row, const Chooser& chooser, const Sweep& sweep,
-                         const std::vector<Want>& wants) {
-    if (!is_granted(row.setting)) return "lease too long";
+                         const std::vector<lease::Want>& wants) {
+    if (!lease::is_granted(row.setting)) return "lease too long";
     if (!works(row.figures)) return cannot_be_kept(row) ? "cannot be kept" : "raise --span";
     if (is_now(row, sweep) && !why_now_is_unsafe(sweep).empty()) return "not safe";
     if (!fits_inputs(row.setting, sweep)) return misfit_text(row.setting, sweep);
-    for (const Want& want : wants)
+    for (const lease::Want& want : wants)
         if (judge(want, row.figures, sweep.observed).met == Met::No) return "misses a target";
     if (!qualifies(row, sweep, wants)) return "may miss a target";
     return std::string(chooser.margins().objection_to(chooser.candidate(row)));
 }
 
-std::string renewals_text(const Setting& setting) {
-    return number_text(60 / in_seconds(setting.renew_every)) + "/min";
+std::string renewals_text(const lease::Setting& setting) {
+    return lease::number_text(60 / lease::in_seconds(setting.renew_every)) + "/min";
 }
 
 /// True if the user's settings reach as far as this lease, but renew it less often.
-bool only_renews_more(const Setting& better, const Sweep& sweep) {
+bool only_renews_more(const lease::Setting& better, const Sweep& sweep) {
     const auto is_shorter = [&](const SettingResult& one) {
         return one.setting.lease <= better.lease;
     };
@@ -161,7 +161,7 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
                              const SettingResult* recommended, const Chooser& chooser,
                              const Sweep& sweep, const Conclusions& conclusions,
                              const TableLayout& layout) {
-    using Table = harness::Table;
+    using Table = text::Table;
     const bool has_renewals = sweep.is_list && layout.has_renewals;
     std::vector<Table::Cell> head{{layout.first_head}, {"pause"},     {"outage"},
                                   {"takeover"},        {"expiry/mo"}, {"unseen"}};
@@ -183,12 +183,12 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
         const Candidate one = chooser.candidate(*row);
         std::vector<Table::Cell> cells{
             {row_name(row->setting, sweep)},
-            {survived_text(one.pause_survived)},
-            {survived_text(one.outage_survived)},
+            {lease::survived_text(one.pause_survived)},
+            {lease::survived_text(one.outage_survived)},
             {takeover_text(*row)},
-            {number_text(one.losses) + (open_ended_input(sweep) != nullptr ? "+" : "")},
-            {number_text(one.unseen)},
-            {cost_text(lost_time(*row, sweep, conclusions.answer.prices))}};
+            {lease::number_text(one.losses) + (open_ended_input(sweep) != nullptr ? "+" : "")},
+            {lease::number_text(one.unseen)},
+            {lease::cost_text(lost_time(*row, sweep, conclusions.answer.prices))}};
         // A holder without a lease has no expiries to count.
         if (!works(row->figures)) std::fill(cells.begin() + 1, cells.end(), Table::Cell{"-"});
         if (has_renewals) cells.push_back({renewals_text(row->setting)});
@@ -201,7 +201,7 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
     for (const auto& [reason, names] : ruled_out)
         text += fmt::format(
             "  ruled out: {}\n",
-            harness::wrapped(
+            text::wrapped(
                 ruled_out.size() == 1 ? reason : fmt::format("{} ({})", reason, joined(names)), 13,
                 screen_columns));
     return text;
@@ -233,25 +233,25 @@ std::string break_even_text(const SettingResult& winner, const Sweep& sweep,
     const auto [from, to] = winning_range(winner, sweep, conclusions);
     if (from && to)
         return fmt::format("{} {} to {}. Just below, {} wins; just above, {}.", wins,
-                           cost_text(from->loss_cost_s), cost_text(to->loss_cost_s),
+                           lease::cost_text(from->loss_cost_s), lease::cost_text(to->loss_cost_s),
                            name(from->rival), name(to->rival));
     if (from)
         return fmt::format("{} more than {}. Just below that, {} wins.", wins,
-                           cost_text(from->loss_cost_s), name(from->rival));
+                           lease::cost_text(from->loss_cost_s), name(from->rival));
     if (to)
         return fmt::format("{} less than {}. Just above that, {} wins.", wins,
-                           cost_text(to->loss_cost_s), name(to->rival));
+                           lease::cost_text(to->loss_cost_s), name(to->rival));
     return "";
 }
 
 }  // namespace
 
 std::string monthly_losses_text(const Figures& figures) {
-    const std::string count = number_text(figures.losses.value);
+    const std::string count = lease::number_text(figures.losses.value);
     return count == "1" || count == "1.00" ? "1 expiry a month" : count + " expiries a month";
 }
 
-std::string setting_label(const Setting& setting, const Sweep& sweep) {
+std::string setting_label(const lease::Setting& setting, const Sweep& sweep) {
     if (std::ranges::count(sweep.axes, "lock-delay") == 0) return setting_text(setting);
     return fmt::format("{}, delay {} s", setting_text(setting), length_text(setting.lock_delay));
 }
@@ -261,14 +261,14 @@ std::string lost_time_text(const Candidate& one, const Prices& prices) {
     if (lost_s >= whole_month_s) return "Lost time: the whole month.";
     const double losses_s = one.losses * prices.loss_cost_s;
     const double unseen_s = one.unseen * prices.loss_cost_s;
-    const std::string waits = cost_text(std::max(lost_s - losses_s - unseen_s, 0.0));
+    const std::string waits = lease::cost_text(std::max(lost_s - losses_s - unseen_s, 0.0));
     const char* events = prices.deploys_a_month > 0 ? "crashes and deploys" : "crashes";
     if (losses_s + unseen_s == 0)
         return fmt::format("Lost time: {} a month, all in waits after {}.", waits, events);
     std::vector<std::string> parts{fmt::format("{} after {}", waits, events)};
-    if (losses_s > 0) parts.push_back(cost_text(losses_s) + " by expiries");
-    if (unseen_s > 0) parts.push_back(cost_text(unseen_s) + " by unseen expiries");
-    return fmt::format("Lost time: {} a month ({}).", cost_text(lost_s), joined(parts));
+    if (losses_s > 0) parts.push_back(lease::cost_text(losses_s) + " by expiries");
+    if (unseen_s > 0) parts.push_back(lease::cost_text(unseen_s) + " by unseen expiries");
+    return fmt::format("Lost time: {} a month ({}).", lease::cost_text(lost_s), joined(parts));
 }
 
 bool makes_choice(const Sweep& sweep, const Conclusions& conclusions) {
@@ -286,14 +286,14 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
             "{}, {}: {} (a month: {} expiries, {} lost).", listed != nullptr ? "Better" : why,
             only_renews_more(better->setting, sweep) ? "if it renews more often"
                                                      : "outside your list",
-            setting_label(better->setting, sweep), number_text(better->figures.losses.value),
-            cost_text(lost_time(*better, sweep, prices)));
+            setting_label(better->setting, sweep), lease::number_text(better->figures.losses.value),
+            lease::cost_text(lost_time(*better, sweep, prices)));
         text += " Omit --lease.";
     } else if (listed != nullptr && conclusions.wants.empty()) {
         const auto is_longer = [listed](const SettingResult& other) {
             return other.setting.lease > listed->setting.lease;
         };
-        const systems::System* system = system_named(listed->setting.system);
+        const systems::System* system = lease::system_named(listed->setting.system);
         if (system != nullptr && listed->setting.lease >= system->longest_lease) return {};
         const bool is_longest = std::ranges::none_of(sweep.results, is_longer) &&
                                 std::ranges::none_of(sweep.unlisted, is_longer);
@@ -303,7 +303,7 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
             text = "No longer lease was simulated. It may have fewer expiries.";
     }
     if (text.empty()) return {};
-    return {{AnswerLine::Kind::Unlisted, text, harness::Tone::Warn}};
+    return {{AnswerLine::Kind::Unlisted, text, text::Tone::Warn}};
 }
 
 std::vector<AnswerLine> comparison_lines(const SettingResult* recommended, const Sweep& sweep,
@@ -345,8 +345,8 @@ std::vector<AnswerLine> comparison_lines(const SettingResult* recommended, const
 
 std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {
     using Kind = AnswerLine::Kind;
-    using enum harness::Table::Align;
-    harness::Table table({Left, Right, Right, Right, Right, Left});
+    using enum text::Table::Align;
+    text::Table table({Left, Right, Right, Right, Right, Left});
     table.row(
         {{"lease/deadline/renewal"}, {"pause"}, {"outage"}, {"takeover"}, {"renewals"}, {""}});
     std::vector<const SettingResult*> shown = listed_rows(sweep);
@@ -364,15 +364,15 @@ std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {
     };
     for (const SettingResult* row : shown)
         table.row({{row_name(row->setting, sweep)},
-                   {survived_text(pause_survived(*row))},
-                   {survived_text(outage_survived(*row))},
+                   {lease::survived_text(pause_survived(*row))},
+                   {lease::survived_text(outage_survived(*row))},
                    {takeover_text(*row)},
                    {renewals_text(row->setting)},
                    {remark(*row)}});
     std::string rows = table.text({});
     rows.pop_back();
     return {{Kind::Headline, "No pauses or outages are known, so nothing is recommended.",
-             harness::Tone::Warn},
+             text::Tone::Warn},
             {Kind::Plain,
              "Each row has the longest pause and outage that a lease survives, and the takeover "
              "after a crash."},
@@ -394,4 +394,4 @@ std::vector<AnswerLine> weighing_lines(const SettingResult& recommended, const S
     return {{AnswerLine::Kind::BreakEven, text, {}, false, AnswerLine::Rank::Verbose}};
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// Keeps a time that somebody may have typed, and rounds a computed one down. That is the safe
@@ -22,24 +22,24 @@ std::string typed_time(Duration length) {
     // "lease/3" has six digits, so a third of 60 s is just below 20 s.
     const std::int64_t ms =
         (length + (length.ns % 10'000'000 == 0 ? Duration{} : length / 500'000)).ns / 1'000'000;
-    if (ms == 0) return harness::span_text(length);
+    if (ms == 0) return text::span_text(length);
     const std::int64_t step = ms % 10 == 0 || ms < 100 ? 1 : ms < 1'000 ? 10 : 100;
     return fmt::format("{:.10g} s", static_cast<double>(ms - ms % step) / 1'000);
 }
 
-std::string lease_words(const Setting& setting) {
-    return fmt::format("a lease of {:.10g} s", in_seconds(setting.lease));
+std::string lease_words(const lease::Setting& setting) {
+    return fmt::format("a lease of {:.10g} s", lease::in_seconds(setting.lease));
 }
 
-bool sets_own_deadline(const Setting& setting) {
-    return is_of_own_clients(setting) && setting.deadline.ns == 0;
+bool sets_own_deadline(const lease::Setting& setting) {
+    return lease::is_of_own_clients(setting) && setting.deadline.ns == 0;
 }
 
-bool has_no_deadline(const Setting& setting) {
-    return !notices_late(setting, {});
+bool has_no_deadline(const lease::Setting& setting) {
+    return !lease::notices_late(setting, {});
 }
 
-std::string other_times_words(const Setting& setting) {
+std::string other_times_words(const lease::Setting& setting) {
     const std::string delay =
         setting.lock_delay.ns > 0 ? "a lock delay of " + typed_time(setting.lock_delay) + ", " : "";
     if (has_no_deadline(setting))
@@ -62,9 +62,9 @@ std::string condition_text(const SettingResult& of, const Support& support, cons
                         : !support.hangs_on_outages ? "pauses"
                                                     : "pauses or outages";
     std::string text = fmt::format("unless you must survive {} of more than {}", stops,
-                                   survived_text(survived(of)));
+                                   lease::survived_text(survived(of)));
     if (sweep.now && survived(*sweep.now) > survived(of))
-        text += "; yours survives " + survived_text(survived(*sweep.now));
+        text += "; yours survives " + lease::survived_text(survived(*sweep.now));
     return text;
 }
 
@@ -74,19 +74,19 @@ std::string price_condition(const SettingResult& of, const Sweep& sweep,
                             const Conclusions& conclusions) {
     const std::optional<BreakEven> even = deciding_price(of, sweep, conclusions);
     if (!even) return "";
-    const Setting& rival = even->rival->setting;
+    const lease::Setting& rival = even->rival->setting;
     return fmt::format(" if an expiry costs {} than {} (otherwise {})",
                        even->loss_cost_s >= conclusions.answer.prices.loss_cost_s ? "less" : "more",
-                       cost_text(even->loss_cost_s),
+                       lease::cost_text(even->loss_cost_s),
                        rival.lease == of.setting.lease
                            ? setting_text(rival)
-                           : fmt::format("{:.10g} s", in_seconds(rival.lease)));
+                           : fmt::format("{:.10g} s", lease::in_seconds(rival.lease)));
 }
 
 std::vector<AnswerLine> setting_lines(const SettingResult& of, const Support& support,
                                       const Sweep& sweep, const Conclusions& conclusions) {
     using Kind = AnswerLine::Kind;
-    const harness::Tone tone = support.is_full() ? harness::Tone::Good : harness::Tone::Warn;
+    const text::Tone tone = support.is_full() ? text::Tone::Good : text::Tone::Warn;
     if (!makes_choice(sweep, conclusions))
         return {{Kind::Headline, "You asked about " + setting_words(of.setting) + ".", tone}};
     const bool keeps = sweep.now && &of == &*sweep.now;
@@ -100,7 +100,8 @@ std::vector<AnswerLine> setting_lines(const SettingResult& of, const Support& su
     if (keeps_lease && !keeps && on_price.empty())
         return {{Kind::Headline, verb + other_times_words(of.setting) + conditions + ".", tone},
                 {Kind::Plain, fmt::format("With it, keep {}.", lease_words(of.setting)), tone}};
-    const bool is_settable = can_set_renewal(of.setting) || has_own_deadline(of.setting);
+    const bool is_settable =
+        lease::can_set_renewal(of.setting) || lease::has_own_deadline(of.setting);
     const char* with_it = !is_settable ? "That means" : keeps ? "With it, keep" : "With it, set";
     return {{Kind::Headline,
              (keeps_lease ? "Keep " : verb) + lease_words(of.setting) + conditions + ".", tone},
@@ -109,13 +110,14 @@ std::vector<AnswerLine> setting_lines(const SettingResult& of, const Support& su
 
 /// Names the stated stops that the setting does not survive, or survives only just.
 std::vector<AnswerLine> limit_lines(const SettingResult& of, const Sweep& sweep,
-                                    const std::vector<Want>& wants) {
+                                    const std::vector<lease::Want>& wants) {
     const Candidate one = candidate_of(of, sweep, false);
     const auto name = [](const StatedStop& stop) { return stop.is_pause ? "pauses" : "outages"; };
     std::string text;
     for (const StatedStop& stop : given_up_by(of, sweep))
-        text += fmt::format("It gives up on {} of more than {}; yours last up to {}. ", name(stop),
-                            survived_text(stop.survived_by(one)), seconds_text(stop.length_s));
+        text +=
+            fmt::format("It gives up on {} of more than {}; yours last up to {}. ", name(stop),
+                        lease::survived_text(stop.survived_by(one)), seconds_text(stop.length_s));
     const std::vector<StatedStop> stops = stated_stops(sweep, wants);
     const auto narrow = std::ranges::find_if(
         stops, [&one](const StatedStop& stop) { return lacks_margin(one, stop); });
@@ -126,12 +128,13 @@ std::vector<AnswerLine> limit_lines(const SettingResult& of, const Sweep& sweep,
             name(*narrow), seconds_text(narrow->length_s));
     if (text.empty()) return {};
     text.pop_back();
-    return {{AnswerLine::Kind::Plain, text, harness::Tone::Warn}};
+    return {{AnswerLine::Kind::Plain, text, text::Tone::Warn}};
 }
 
 std::string survival_text(const SettingResult& of) {
     return fmt::format("It survives a pause of {} and an outage of {}.",
-                       survived_text(pause_survived(of)), survived_text(outage_survived(of)));
+                       lease::survived_text(pause_survived(of)),
+                       lease::survived_text(outage_survived(of)));
 }
 
 std::string expected_losses_text(const SettingResult& result, const Sweep& sweep) {
@@ -149,7 +152,7 @@ std::string expected_losses_text(const SettingResult& result, const Sweep& sweep
     if (!open && !short_log && most > losses.value)
         text += fmt::format(
             " ({}{})",
-            std::isinf(most) ? "no upper limit is known" : "at most " + number_text(most),
+            std::isinf(most) ? "no upper limit is known" : "at most " + lease::number_text(most),
             sweep.observed.ns > 0 ? fmt::format(", from {} of data", rough_span(sweep.observed))
                                   : "");
     return text + ".";
@@ -157,7 +160,7 @@ std::string expected_losses_text(const SettingResult& result, const Sweep& sweep
 
 }  // namespace
 
-std::string setting_words(const Setting& setting) {
+std::string setting_words(const lease::Setting& setting) {
     const bool only_renewal =
         (sets_own_deadline(setting) || has_no_deadline(setting)) && setting.lock_delay.ns == 0;
     return lease_words(setting) + (only_renewal ? " and " : ", ") + other_times_words(setting);
@@ -173,7 +176,7 @@ std::string caveats_text(const SettingResult& of, const Sweep& sweep,
                          const Conclusions& conclusions) {
     std::string text = overlap_text(of.setting, sweep);
     text += (text.empty() ? "" : " ") + survival_text(of);
-    if (const std::string change = server_change_for(of.setting); !change.empty())
+    if (const std::string change = lease::server_change_for(of.setting); !change.empty())
         text += " " + change;
     for (const AnswerLine& line : limit_lines(of, sweep, conclusions.wants))
         text += " " + line.text;
@@ -189,8 +192,8 @@ std::vector<AnswerLine> head_lines(const SettingResult& of, const Sweep& sweep,
     using Kind = AnswerLine::Kind;
     std::vector<AnswerLine> lines =
         setting_lines(of, support_of(sweep, conclusions), sweep, conclusions);
-    if (std::string change = server_change_for(of.setting); !change.empty())
-        lines.push_back({Kind::Plain, std::move(change), harness::Tone::Warn});
+    if (std::string change = lease::server_change_for(of.setting); !change.empty())
+        lines.push_back({Kind::Plain, std::move(change), text::Tone::Warn});
     lines.push_back({Kind::Plain, survival_text(of) + " Any lease needs fencing."});
     for (AnswerLine& line : limit_lines(of, sweep, conclusions.wants))
         lines.push_back(std::move(line));
@@ -204,4 +207,4 @@ std::vector<AnswerLine> head_lines(const SettingResult& of, const Sweep& sweep,
     return lines;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,18 +7,18 @@
 #include <vector>
 
 /// The parts that answer_lines() puts together, and the layout of the first screen.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Formats the expected number of lease expiries, as in "21.7 expiries a month".
 std::string monthly_losses_text(const Figures& figures);
 /// "a lease of 15 s, a deadline of 14.9 s and a renewal every 5 s". Rounds computed times down.
-std::string setting_words(const Setting& setting);
+std::string setting_words(const lease::Setting& setting);
 /// Formats the mean takeover after a crash. If none was simulated, it is computed: "about 3600 s".
 std::string takeover_text(const SettingResult& of);
 /// "10 min", "25.8 h", "90 days"
 std::string rough_span(Duration span);
 /// Like setting_text(), with the lock delay if the settings of the sweep differ in it.
-std::string setting_label(const Setting& setting, const Sweep& sweep);
+std::string setting_label(const lease::Setting& setting, const Sweep& sweep);
 
 AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Rank::Caveat);
 
@@ -58,16 +58,16 @@ std::string lost_time_text(const Candidate& one, const Prices& prices);
 std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& conclusions,
                                     bool priced);
 /// Warns of events that the inputs or the simulated time may lack.
-std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>& wants);
+std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<lease::Want>& wants);
 
 /// Prints all lines. A `width` of 0 does not wrap them.
-std::string lines_text(const std::vector<AnswerLine>& lines, const harness::Paint& paint,
+std::string lines_text(const std::vector<AnswerLine>& lines, const text::Paint& paint,
                        std::size_t width);
 
 inline constexpr std::size_t screen_columns = 100;
 inline constexpr std::size_t screen_rows = 24;
 /// Prints the most important lines that fit into `rows`, and says what --verbose adds.
-std::string screen_text(std::vector<AnswerLine> lines, const harness::Printing& how,
+std::string screen_text(std::vector<AnswerLine> lines, const text::Printing& how,
                         std::size_t rows = screen_rows);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -4,21 +4,21 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr std::size_t label_columns = 9;
 
-std::string printed_line(const AnswerLine& line, const harness::Paint& paint, std::size_t width) {
+std::string printed_line(const AnswerLine& line, const text::Paint& paint, std::size_t width) {
     if (line.kind == AnswerLine::Kind::Verbatim) return paint(line.tone, line.text) + "\n";
     std::string margin(line.indented ? 2 : 0, ' ');
     if (!line.label.empty())
         margin =
             line.label +
             std::string(std::max(label_columns, line.label.size() + 2) - line.label.size(), ' ');
-    const harness::Tone tone = line.tone == harness::Tone::Plain ? harness::Tone::Faint : line.tone;
+    const text::Tone tone = line.tone == text::Tone::Plain ? text::Tone::Faint : line.tone;
     return (line.label.empty() ? margin : paint(tone, margin)) +
-           harness::wrapped(line.text, margin.size(), width, paint, line.tone) + "\n";
+           text::wrapped(line.text, margin.size(), width, paint, line.tone) + "\n";
 }
 
 /// A line breaks only between words, so the path of a file could be wider than the screen.
@@ -27,7 +27,7 @@ std::string with_short_words(std::string_view text) {
     std::string out;
     for (std::size_t from = 0; from <= text.size();) {
         const std::size_t end = std::min(text.find(' ', from), text.size());
-        out += shortened(text.substr(from, end - from), longest_word);
+        out += plot::shortened(text.substr(from, end - from), longest_word);
         if (end < text.size()) out += ' ';
         from = end + 1;
     }
@@ -54,25 +54,24 @@ std::vector<bool> lines_that_fit(const std::vector<AnswerLine>& lines, std::size
     return fits;
 }
 
-std::string last_row(std::size_t notes_left_out, const harness::Paint& paint) {
+std::string last_row(std::size_t notes_left_out, const text::Paint& paint) {
     if (notes_left_out == 0)
-        return paint(harness::Tone::Faint,
-                     "--verbose adds the details, and tables of all results.");
-    return paint(harness::Tone::Warn,
+        return paint(text::Tone::Faint, "--verbose adds the details, and tables of all results.");
+    return paint(text::Tone::Warn,
                  fmt::format("Not shown: {} more {}. --verbose prints everything.", notes_left_out,
                              notes_left_out == 1 ? "note or warning" : "notes and warnings"));
 }
 
 }  // namespace
 
-std::string lines_text(const std::vector<AnswerLine>& lines, const harness::Paint& paint,
+std::string lines_text(const std::vector<AnswerLine>& lines, const text::Paint& paint,
                        std::size_t width) {
     std::string text;
     for (const AnswerLine& line : lines) text += printed_line(line, paint, width);
     return text;
 }
 
-std::string screen_text(std::vector<AnswerLine> lines, const harness::Printing& how,
+std::string screen_text(std::vector<AnswerLine> lines, const text::Printing& how,
                         std::size_t rows) {
     for (AnswerLine& line : lines)
         if (line.kind != AnswerLine::Kind::Verbatim) line.text = with_short_words(line.text);
@@ -91,4 +90,4 @@ std::string screen_text(std::vector<AnswerLine> lines, const harness::Printing& 
     return text + last_row(notes_left_out, how.paint) + "\n";
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

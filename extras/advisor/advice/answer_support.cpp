@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 std::string open_ended_text(const Input& input) {
@@ -21,8 +21,8 @@ std::string open_ended_text(const Input& input) {
     return fmt::format(
         "The expiries are unknown: {} of the {} took over {}, and the histogram does not say how "
         "long. Give a log with their lengths.",
-        harness::grouped(count), input.kind() == Input::Kind::Disk ? "syncs" : input.name,
-        seconds_text(in_seconds(input.longest)));
+        text::grouped(count), input.kind() == Input::Kind::Disk ? "syncs" : input.name,
+        seconds_text(lease::in_seconds(input.longest)));
 }
 
 /// Says what to use until a log gives a rate. Empty if other inputs may need a longer lease.
@@ -47,20 +47,20 @@ std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep) {
     const bool is_disk = input.kind() == Input::Kind::Disk;
     std::vector<AnswerLine> lines{
         {AnswerLine::Kind::Headline, "Too little data to choose." + meanwhile_text(sweep),
-         harness::Tone::Warn},
+         text::Tone::Warn},
         {AnswerLine::Kind::Doubt,
          fmt::format("The log of {} covers only {}. It may show one incident, so it gives no rate. "
                      "A log of {} would settle it.",
                      is_disk ? "syncs" : input.name, rough_span(input.observed),
                      rough_span(telling_log)),
-         harness::Tone::Warn}};
+         text::Tone::Warn}};
     lines.push_back(
         {AnswerLine::Kind::Plain,
          costs_leases(input)
              ? fmt::format(
                    "To survive such an incident, add --want 'outage survived > {1:.0f}s'. Or "
                    "state a rate in place of the log, such as --{0} '1/month x {1:.0f}s'.",
-                   is_disk ? "outages" : input.name, std::ceil(in_seconds(input.longest)))
+                   is_disk ? "outages" : input.name, std::ceil(lease::in_seconds(input.longest)))
              : fmt::format("Or state a rate in place of the log, such as --{} 1/week.",
                            input.name)});
     if (const std::string why = why_now_is_unsafe(sweep); !why.empty())
@@ -70,14 +70,13 @@ std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep) {
 
 std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep) {
     if (support.open_ended != nullptr)
-        return {
-            {AnswerLine::Kind::Doubt, open_ended_text(*support.open_ended), harness::Tone::Warn}};
+        return {{AnswerLine::Kind::Doubt, open_ended_text(*support.open_ended), text::Tone::Warn}};
     if (!support.short_log) return {};
     return {{AnswerLine::Kind::Doubt,
              fmt::format("Too little data to be sure: a log covers only {}. A log of {} would "
                          "settle it.",
                          rough_span(sweep.observed), rough_span(telling_log)),
-             harness::Tone::Warn}};
+             text::Tone::Warn}};
 }
 
 std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Sweep& sweep,
@@ -87,26 +86,27 @@ std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Swe
         lines.push_back(warning_line(
             fmt::format(
                 "This setting may not survive an election of the service, an outage of about {}.",
-                seconds_text(in_seconds(election_outage))),
+                seconds_text(lease::in_seconds(election_outage))),
             AnswerLine::Rank::Essential));
     if (recommended.setting.system == systems::etcd.name)
         lines.push_back(warning_line(
             fmt::format("If etcd's leader hangs for more than {}, the lease can expire, even after "
                         "an election. Give such hangs with --outages, not --failovers.",
-                        survived_text(outage_survived(recommended))),
+                        lease::survived_text(outage_survived(recommended))),
             AnswerLine::Rank::Essential));
     const Duration renewal = recommended.setting.renew_every;
     if (sweep.now && sweep.searched && !sweep.now_is_scaled &&
-        can_set_renewal(recommended.setting) && sweep.now->setting.renew_every >= renewal * 3) {
-        const double today_s = in_seconds(sweep.now->setting.renew_every);
-        std::string text =
-            fmt::format("It renews {:.0f} times as often as yours.", today_s / in_seconds(renewal));
+        lease::can_set_renewal(recommended.setting) &&
+        sweep.now->setting.renew_every >= renewal * 3) {
+        const double today_s = lease::in_seconds(sweep.now->setting.renew_every);
+        std::string text = fmt::format("It renews {:.0f} times as often as yours.",
+                                       today_s / lease::in_seconds(renewal));
         // A limit for takeovers may need these renewals.
         if (std::ranges::none_of(conclusions.wants, limits_waits))
             text += fmt::format(" To keep today's load, add --renew {:.10g}s.", today_s);
         lines.push_back(warning_line(std::move(text)));
     }
-    if (releases_at_exit(recommended.setting) || sweep.deploys_a_month == 0) return lines;
+    if (lease::releases_at_exit(recommended.setting) || sweep.deploys_a_month == 0) return lines;
     lines.push_back({AnswerLine::Kind::Plain,
                      "A deploy takes as long as a crash, unless the leader releases: try "
                      "--release-on-cancel.",
@@ -117,4 +117,4 @@ std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Swe
     return lines;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

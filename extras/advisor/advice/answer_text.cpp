@@ -14,11 +14,11 @@
 #include <cmath>
 #include <iterator>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
-using harness::Paint;
-using harness::Tone;
+using text::Paint;
+using text::Tone;
 
 std::string days_text(double days) {
     if (days < 2) return fmt::format("{:.1f} h", days * 24);
@@ -72,7 +72,9 @@ private:
     void tell_overlap(const SettingResult* of) {
         if (of == nullptr)
             of = &*std::ranges::max_element(sweep_.results, {}, [this](const SettingResult& one) {
-                return drift_borne(one.setting, sweep_.round_trips.slowest).value_or(Ppm{-1}).value;
+                return lease::drift_borne(one.setting, sweep_.round_trips.slowest)
+                    .value_or(Ppm{-1})
+                    .value;
             });
         if (std::string text = overlap_text(of->setting, sweep_); !text.empty())
             line(std::move(text), Kind::Doubt, Tone::Bad);
@@ -92,8 +94,8 @@ private:
             tell_disagreement();
             return false;
         }
-        if (std::ranges::none_of(sweep_.results, is_granted, &SettingResult::setting)) {
-            refuse(server_change_for(result(0).setting));
+        if (std::ranges::none_of(sweep_.results, lease::is_granted, &SettingResult::setting)) {
+            refuse(lease::server_change_for(result(0).setting));
             add(unlisted_lines(sweep_, conclusions_));
             return true;
         }
@@ -107,7 +109,7 @@ private:
             return false;
         }
         if (recommended == nullptr && none_fits(sweep_)) {
-            refuse(has_fixed_deadline(result(0).setting)
+            refuse(lease::has_fixed_deadline(result(0).setting)
                        ? "None of these settings is safe with this --drift. Try shorter leases."
                        : "None of these settings leaves room for slow replies and clocks. Try "
                          "longer leases, or a shorter deadline.");
@@ -152,7 +154,7 @@ private:
         const Duration in = conclusions_.observed->in;
         return fmt::format(
             "Now {}: the model says {} expiries in {} ({:.0f} to {:.0f}), you saw {}",
-            setting_text(sweep_.now->setting), number_text(checked.expected), rough_span(in),
+            setting_text(sweep_.now->setting), lease::number_text(checked.expected), rough_span(in),
             checked.least, checked.most, conclusions_.observed->losses);
     }
 
@@ -207,7 +209,7 @@ private:
             line(lost_time_text(candidate_of(of, sweep_, prices.allowance), prices));
         if (!doubts_first) add(support_lines(support, sweep_));
         add(unlisted_lines(sweep_, conclusions_));
-        for (const Want& want : conclusions_.wants)
+        for (const lease::Want& want : conclusions_.wants)
             line(verdict(want, judge(want, of.figures, sweep_.observed)), Kind::Want);
         tell_comparison(&of);
         if (std::string why = upper_bound_text(sweep_); !why.empty())
@@ -230,7 +232,7 @@ private:
     void tell_what_binds() {
         const std::size_t w = *conclusions_.answer.binds;
         const std::size_t i = *conclusions_.answer.cheaper;
-        const Want& want = conclusions_.wants[w];
+        const lease::Want& want = conclusions_.wants[w];
         const Judged& judged = conclusions_.answer.judged[i][w];
         const std::string why = want.metric->rare ? causes_text(result(i)) : "";
         ranked(
@@ -269,8 +271,8 @@ private:
     }
 
     bool has_tried_all() const {
-        return sweep_.searched &&
-               std::ranges::equal(sweep_.searched_for, conclusions_.wants, {}, {}, &Want::text);
+        return sweep_.searched && std::ranges::equal(sweep_.searched_for, conclusions_.wants, {},
+                                                     {}, &lease::Want::text);
     }
 
     void tell_none() {
@@ -294,7 +296,7 @@ private:
 
     void tell_now_misses() {
         if (!sweep_.now) return;
-        for (const Want& want : conclusions_.wants) {
+        for (const lease::Want& want : conclusions_.wants) {
             const Judged judged = judge(want, sweep_.now->figures, sweep_.observed);
             if (judged.met == Met::Yes) continue;
             ranked(Rank::Basis, fmt::format("Your current setting, {}: {}", label(*sweep_.now),
@@ -332,11 +334,11 @@ private:
         }
     }
 
-    std::string verdict(const Want& want, const Judged& judged) const {
+    std::string verdict(const lease::Want& want, const Judged& judged) const {
         return want.text + ": " + outcome(want, judged);
     }
 
-    std::string outcome(const Want& want, const Judged& judged) const {
+    std::string outcome(const lease::Want& want, const Judged& judged) const {
         const std::string value = amount_text(want, judged.value);
         switch (judged.met) {
             case Met::Yes:
@@ -374,7 +376,7 @@ private:
                                         harm.times > 0 ? fmt::format(" of {}", harm.times) : "",
                                         seconds_text(static_cast<double>(harm.length.ns) / 1e9))
                           : fmt::format("{} of {}: {} of {} cost the lease  {}",
-                                        to_string(harm.kind), harness::span_text(harm.length),
+                                        to_string(harm.kind), text::span_text(harm.length),
                                         harm.losses, harm.times, harm.where),
                       true);
         }
@@ -396,4 +398,4 @@ std::string answer_text(const Sweep& sweep, const Conclusions& conclusions, cons
     return lines_text(answer_lines(sweep, conclusions), paint, width);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 Candidate candidate_of(const SettingResult& result, const Sweep& sweep, bool allowance) {
     const Expected expected = result.expected.value_or(Expected{});
@@ -25,7 +25,7 @@ Candidate candidate_of(const SettingResult& result, const Sweep& sweep, bool all
             deploy_wait(result),
             pause_survived(result),
             outage_survived(result),
-            sweep.searched ? surcharge_of(result.setting) : 1,
+            sweep.searched ? lease::surcharge_of(result.setting) : 1,
             with_margin};
 }
 
@@ -48,7 +48,7 @@ double crash_wait(const SettingResult& result) {
 }
 
 double deploy_wait(const SettingResult& result) {
-    if (!releases_at_exit(result.setting)) return crash_wait(result);
+    if (!lease::releases_at_exit(result.setting)) return crash_wait(result);
     return result.expected ? result.expected->deploy_wait_s : result.figures.release_p50.value;
 }
 
@@ -58,7 +58,7 @@ double pause_survived(const SettingResult& result) {
 }
 
 double outage_survived(const SettingResult& result) {
-    return std::min(in_seconds(result.figures.outage_borne), pause_survived(result));
+    return std::min(lease::in_seconds(result.figures.outage_borne), pause_survived(result));
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -3,7 +3,7 @@
 #include "extras/advisor/advice/wants.hpp"
 
 /// The cost by which settings are compared. page_choice.js repeats choice_cost().
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// What the choice knows about a setting. Counts are per month, and times are seconds.
 struct Candidate {
@@ -34,4 +34,4 @@ double deploy_wait(const SettingResult& result);
 double pause_survived(const SettingResult& result);
 double outage_survived(const SettingResult& result);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 const SettingResult* cheapest_of(const std::vector<Candidate>& all, const Prices& prices) {
@@ -17,7 +17,7 @@ const SettingResult* cheapest_of(const std::vector<Candidate>& all, const Prices
     return best == all.end() ? nullptr : best->result;
 }
 
-std::vector<Candidate> qualified(const Sweep& sweep, const std::vector<Want>& wants,
+std::vector<Candidate> qualified(const Sweep& sweep, const std::vector<lease::Want>& wants,
                                  bool allowance) {
     std::vector<Candidate> all;
     for (const SettingResult& result : sweep.results)
@@ -26,8 +26,8 @@ std::vector<Candidate> qualified(const Sweep& sweep, const std::vector<Want>& wa
 }
 
 /// Returns the longest stop that the advice weighs without any excerpt.
-Duration longest_with_rate(const Sweep& sweep, const std::vector<Want>& wants) {
-    Duration longest = outage_to_survive(wants);
+Duration longest_with_rate(const Sweep& sweep, const std::vector<lease::Want>& wants) {
+    Duration longest = lease::outage_to_survive(wants);
     for (const Input& input : sweep.inputs)
         if (costs_leases(input) && !may_be_one_incident(input) && longest_event(input).ns > 0 &&
             input.kind() != Input::Kind::RoundTrips)
@@ -37,7 +37,7 @@ Duration longest_with_rate(const Sweep& sweep, const std::vector<Want>& wants) {
 
 }  // namespace
 
-Chooser::Chooser(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices)
+Chooser::Chooser(const Sweep& sweep, const std::vector<lease::Want>& wants, const Prices& prices)
     : sweep_(&sweep),
       wants_(&wants),
       prices_(prices),
@@ -83,7 +83,7 @@ const SettingResult* Chooser::winner() const {
 
 bool Chooser::outdoes_now(const Candidate& one) const {
     return now_ && is_better_throughout(one, *now_) &&
-           adds_no_load(one.result->setting, now_->result->setting);
+           lease::adds_no_load(one.result->setting, now_->result->setting);
 }
 
 const SettingResult* Chooser::best_unlisted() const {
@@ -91,17 +91,17 @@ const SettingResult* Chooser::best_unlisted() const {
     for (const SettingResult& result : sweep_->unlisted) {
         if (was_cut_short(result, *sweep_) || !qualifies(result, *sweep_, *wants_)) continue;
         all.push_back(candidate(result));
-        all.back().surcharge = surcharge_of(result.setting);
+        all.back().surcharge = lease::surcharge_of(result.setting);
     }
     const Margins margins(*sweep_, *wants_, all);
     return cheapest_of(all, prices_);
 }
 
-const Input* input_without_rate(const Sweep& sweep, const std::vector<Want>& wants,
+const Input* input_without_rate(const Sweep& sweep, const std::vector<lease::Want>& wants,
                                 const Prices& prices) {
     if (!prices.allowance || is_only_described(sweep)) return nullptr;
     // The advice survives the longest pause at any rate, and so an incident that is far shorter.
-    Duration pause = pause_to_survive(wants);
+    Duration pause = lease::pause_to_survive(wants);
     for (const Input& input : sweep.inputs)
         if (input.kind() == Input::Kind::Pauses && may_be_one_incident(input))
             pause = std::max(pause, input.longest);
@@ -110,7 +110,8 @@ const Input* input_without_rate(const Sweep& sweep, const std::vector<Want>& wan
         const bool adds_nothing =
             (input.kind() != Input::Kind::Pauses && input.longest <= pause / 3) ||
             (costs_leases(input) && input.longest <= longest_with_rate(sweep, wants)) ||
-            (input.kind() == Input::Kind::Pauses && input.longest <= pause_to_survive(wants));
+            (input.kind() == Input::Kind::Pauses &&
+             input.longest <= lease::pause_to_survive(wants));
         if (may_be_one_incident(input) && !adds_nothing &&
             (found == nullptr || found->kind() == Input::Kind::Pauses))
             found = &input;
@@ -118,9 +119,9 @@ const Input* input_without_rate(const Sweep& sweep, const std::vector<Want>& wan
     return found;
 }
 
-bool lacks_rate(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices) {
+bool lacks_rate(const Sweep& sweep, const std::vector<lease::Want>& wants, const Prices& prices) {
     const Input* input = input_without_rate(sweep, wants, prices);
     return input != nullptr && input->kind() != Input::Kind::Pauses;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,7 +7,7 @@
 
 /// The rule that chooses among simulated settings: the cheapest that meets all targets and leaves
 /// room. page_choice.js repeats it, so that the reader of a page can change the prices.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Today's setting stays unless a simulated one saves this share of its cost. The search skips
 /// settings that save little more, so a setting that stays is within a tenth of any other.
@@ -15,7 +15,7 @@ inline constexpr double least_saving = 0.08;
 
 class Chooser {
 public:
-    Chooser(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);
+    Chooser(const Sweep& sweep, const std::vector<lease::Want>& wants, const Prices& prices);
 
     /// Returns the same rule with other rates and another cost of a loss.
     Chooser at(const Prices& prices) const;
@@ -38,7 +38,7 @@ public:
 
 private:
     const Sweep* sweep_;
-    const std::vector<Want>* wants_;
+    const std::vector<lease::Want>* wants_;
     Prices prices_;
     std::vector<Candidate> listed_;  ///< only those that are allowed
     Margins margins_;
@@ -47,10 +47,10 @@ private:
 
 /// Returns an excerpt whose incident would decide the choice, or null. Any other input comes before
 /// the pauses.
-const Input* input_without_rate(const Sweep& sweep, const std::vector<Want>& wants,
+const Input* input_without_rate(const Sweep& sweep, const std::vector<lease::Want>& wants,
                                 const Prices& prices);
 /// True if no setting may be chosen because of that input. Long pauses come back with the load of
 /// the process, so a lease has to survive them at any rate.
-bool lacks_rate(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);
+bool lacks_rate(const Sweep& sweep, const std::vector<lease::Want>& wants, const Prices& prices);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

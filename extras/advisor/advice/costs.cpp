@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// The range in which break-evens are searched.
@@ -28,13 +28,14 @@ double lost_time(const SettingResult& result, const Sweep& sweep, const Prices& 
                     whole_month_s);
 }
 
-bool lacks_usual_room(const Setting& setting, const Sweep& sweep) {
-    return !sweep.room_is_given && is_short_of_room(setting, sweep.drift);
+bool lacks_usual_room(const lease::Setting& setting, const Sweep& sweep) {
+    return !sweep.room_is_given && lease::is_short_of_room(setting, sweep.drift);
 }
 
-bool fits_inputs(const Setting& setting, const Sweep& sweep) {
-    return why_unfit(setting, sweep.round_trips).empty() && !lacks_usual_room(setting, sweep) &&
-           !overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest);
+bool fits_inputs(const lease::Setting& setting, const Sweep& sweep) {
+    return lease::why_unfit(setting, sweep.round_trips).empty() &&
+           !lacks_usual_room(setting, sweep) &&
+           !lease::overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest);
 }
 
 bool none_fits(const Sweep& sweep) {
@@ -47,20 +48,21 @@ bool is_option(const SettingResult& result, const Sweep& sweep) {
     return works(result.figures) && fits_inputs(result.setting, sweep);
 }
 
-bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants) {
-    return is_option(result, sweep) && is_granted(result.setting) &&
-           std::ranges::all_of(wants, [&](const Want& want) {
+bool qualifies(const SettingResult& result, const Sweep& sweep,
+               const std::vector<lease::Want>& wants) {
+    return is_option(result, sweep) && lease::is_granted(result.setting) &&
+           std::ranges::all_of(wants, [&](const lease::Want& want) {
                return judge(want, result.figures, sweep.observed).met == Met::Yes;
            });
 }
 
 std::string why_now_is_unsafe(const Sweep& sweep) {
     if (!sweep.now) return "";
-    if (std::string why = why_unsafe(sweep.now->setting); !why.empty()) return why;
-    if (const Setting& now = sweep.now->setting;
-        is_of_own_clients(now) && now.deadline > shrink(now.lease, now.drift_bound))
+    if (std::string why = lease::why_unsafe(sweep.now->setting); !why.empty()) return why;
+    if (const lease::Setting& now = sweep.now->setting;
+        lease::is_of_own_clients(now) && now.deadline > shrink(now.lease, now.drift_bound))
         return "its deadline leaves no room for a slow clock";
-    return overlaps_avoidably(sweep.now->setting, sweep.drift)
+    return lease::overlaps_avoidably(sweep.now->setting, sweep.drift)
                ? "with this --drift, a cut-off holder works beside the next one"
                : "";
 }
@@ -69,11 +71,12 @@ bool is_only_described(const Sweep& sweep) {
     return sweep.results.size() == 1 && !sweep.now;
 }
 
-bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants) {
-    if (says_something(sweep) || outage_to_survive(wants).ns > 0 || pause_to_survive(wants).ns > 0)
+bool has_trouble(const Sweep& sweep, const std::vector<lease::Want>& wants) {
+    if (says_something(sweep) || lease::outage_to_survive(wants).ns > 0 ||
+        lease::pause_to_survive(wants).ns > 0)
         return true;
     // Without any stop, each setting would meet a target for losses or their effects.
-    const auto is_about_losses = [](const Want& want) {
+    const auto is_about_losses = [](const lease::Want& want) {
         return want.metric->rare || figure_of(*want.metric) == &Figures::double_belief;
     };
     if (std::ranges::any_of(wants, is_about_losses)) return false;
@@ -157,7 +160,7 @@ const SettingResult* better_unlisted(const Sweep& sweep, const Conclusions& conc
         return nullptr;
     const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
     const SettingResult* listed = recommended_setting(sweep, conclusions);
-    double to_beat = unbounded;
+    double to_beat = lease::unbounded;
     if (listed != nullptr) {
         const double cost = chooser.cost(*listed);
         to_beat = std::min(cost * largest_share, cost - least_saving_s);
@@ -166,4 +169,4 @@ const SettingResult* better_unlisted(const Sweep& sweep, const Conclusions& conc
     return best != nullptr && chooser.cost(*best) < to_beat ? best : nullptr;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

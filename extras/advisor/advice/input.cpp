@@ -15,7 +15,7 @@
 #include <array>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 std::string short_span(Duration d) {
@@ -24,7 +24,7 @@ std::string short_span(Duration d) {
 
 std::string observed_text(Duration observed) {
     if (observed.ns <= 0) return "";
-    if (observed < seconds(3'600)) return " in " + harness::long_span_text(observed);
+    if (observed < seconds(3'600)) return " in " + text::long_span_text(observed);
     const double hours = static_cast<double>(observed.ns) / 3'600e9;
     return hours < 48 ? fmt::format(" in {:.3g} h", hours)
                       : fmt::format(" in {:.0f} days", hours / 24);
@@ -32,8 +32,8 @@ std::string observed_text(Duration observed) {
 
 /// Counts the lengths into buckets that end at 10^(n/4) ns, from the shortest to the longest
 /// length.
-std::vector<data::Bucket> decades(const data::Histogram& tally) {
-    std::vector<data::Bucket> buckets;
+std::vector<logs::Bucket> decades(const logs::Histogram& tally) {
+    std::vector<logs::Bucket> buckets;
     Duration above{};
     for (int quarter = 12; above < tally.longest().length; ++quarter) {
         const Duration up_to{std::llround(std::pow(10.0, quarter / 4.0))};
@@ -45,13 +45,13 @@ std::vector<data::Bucket> decades(const data::Histogram& tally) {
     return buckets;
 }
 
-void measure(Input& input, const data::Series& series) {
+void measure(Input& input, const logs::Series& series) {
     input.measured = true;
     add_account(input, series);
     input.observed = series.observed;
     std::string quantiles;
     if (!series.points.empty()) {
-        const data::Histogram tally = data::histogram_of(series);
+        const logs::Histogram tally = logs::histogram_of(series);
         input.count = tally.count();
         input.longest = tally.longest().length;
         input.longest_where = place_of(series, tally.longest());
@@ -60,44 +60,44 @@ void measure(Input& input, const data::Series& series) {
             if (const auto value = tally.quantile(static_cast<std::uint64_t>(share)))
                 quantiles += fmt::format(", {} {}", name, short_span(*value));
     } else {
-        for (const data::Bucket& bucket : series.buckets) {
+        for (const logs::Bucket& bucket : series.buckets) {
             input.count += bucket.count;
             if (bucket.count == 0) continue;
             input.longest = bucket.up_to == Duration::max() ? bucket.above : bucket.up_to;
         }
         input.lengths = series.buckets;
     }
-    input.about = harness::grouped(input.count) + observed_text(series.observed) + quantiles;
+    input.about = text::grouped(input.count) + observed_text(series.observed) + quantiles;
     if (input.count > 0)
         input.about += fmt::format(", longest {}{}", open_ended(input) > 0 ? "over " : "",
                                    short_span(input.longest));
 }
 
-void add_stalls(Input& disk, const data::Series& syncs) {
+void add_stalls(Input& disk, const logs::Series& syncs) {
     disk.stalls = count_stalls(syncs);
     if (disk.stalls == 0) return;
     disk.about += disk.stalls == 1
                       ? "; 1 stall counts as an outage"
-                      : fmt::format("; {} stalls count as outages", harness::grouped(disk.stalls));
+                      : fmt::format("; {} stalls count as outages", text::grouped(disk.stalls));
     if (syncs.observed.ns <= 0)
         disk.notes.push_back(
             fmt::format("the rate of stalls assumes that the file covers {:.0f} days; give its "
                         "time as 'FILE in 90d'",
-                        in_months(assumed_disk_log) * 30));
+                        lease::in_months(assumed_disk_log) * 30));
 }
 
 }  // namespace
 
-std::string place_of(const data::Series& series, const data::Point& point) {
+std::string place_of(const logs::Series& series, const logs::Point& point) {
     std::string text;
     if (point.file < series.files.size())
-        text = fmt::format("{}:{}", harness::printable(series.files[point.file]), point.line);
+        text = fmt::format("{}:{}", text::printable(series.files[point.file]), point.line);
     else
         text = fmt::format("line {}", point.line);
     if (!series.timed) return text;
-    if (const auto wall = data::wall_time_at(series, point.at))
-        return text + ", " + data::wall_time_text(*wall);
-    return text + fmt::format(", {} after the first line", harness::long_span_text(point.at));
+    if (const auto wall = logs::wall_time_at(series, point.at))
+        return text + ", " + input::wall_time_text(*wall);
+    return text + fmt::format(", {} after the first line", text::long_span_text(point.at));
 }
 
 std::string_view name_of(Input::Kind kind) {
@@ -167,4 +167,4 @@ std::vector<Input> inputs_of(const Conditions& world) {
     return inputs;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 bool knows_failovers(const Sweep& sweep) {
@@ -22,16 +22,18 @@ double middle_losses(const Candidate& one) {
 }
 
 /// Returns the outage that a setting has to survive, whatever the inputs show.
-Duration least_outage(const Sweep& sweep, const Setting& setting) {
+Duration least_outage(const Sweep& sweep, const lease::Setting& setting) {
     // OpenShift's times stand for outages of its API server, which the inputs need not show.
-    if (const Setting& openshift = preset("openshift")->setting; setting.accepts_slow_release)
-        return outage_borne(waits_for_timeout(setting) ? in_partitions(openshift) : openshift);
+    if (const lease::Setting& openshift = lease::preset("openshift")->setting;
+        setting.accepts_slow_release)
+        return outage_borne(lease::waits_for_timeout(setting) ? lease::in_partitions(openshift)
+                                                              : openshift);
     return knows_failovers(sweep) ? Duration{} : election_outage + milliseconds(1);
 }
 
 }  // namespace
 
-std::vector<StatedStop> stated_stops(const Sweep& sweep, const std::vector<Want>& wants) {
+std::vector<StatedStop> stated_stops(const Sweep& sweep, const std::vector<lease::Want>& wants) {
     constexpr Duration longest_simulated_election = milliseconds(1'900);
     std::vector<StatedStop> stops;
     for (const Input& input : sweep.inputs) {
@@ -40,23 +42,23 @@ std::vector<StatedStop> stated_stops(const Sweep& sweep, const std::vector<Want>
         if (input.kind() == Input::Kind::Failovers && !input.measured && !input.said.contains('x'))
             longest = std::min(longest, longest_simulated_election);
         if (longest.ns > 0)
-            stops.push_back({input.kind() == Input::Kind::Pauses, in_seconds(longest)});
+            stops.push_back({input.kind() == Input::Kind::Pauses, lease::in_seconds(longest)});
     }
-    if (const Duration wanted = outage_to_survive(wants); wanted.ns > 0)
-        stops.push_back({false, in_seconds(wanted)});
-    if (const Duration wanted = pause_to_survive(wants); wanted.ns > 0)
-        stops.push_back({true, in_seconds(wanted)});
+    if (const Duration wanted = lease::outage_to_survive(wants); wanted.ns > 0)
+        stops.push_back({false, lease::in_seconds(wanted)});
+    if (const Duration wanted = lease::pause_to_survive(wants); wanted.ns > 0)
+        stops.push_back({true, lease::in_seconds(wanted)});
     return stops;
 }
 
 bool lacks_margin(const Candidate& one, const StatedStop& stop) {
     const double survived = stop.survived_by(one);
-    return survived >= stop.length_s && survived < stop.length_s * stop_margin;
+    return survived >= stop.length_s && survived < stop.length_s * lease::stop_margin;
 }
 
-Margins::Margins(const Sweep& sweep, const std::vector<Want>& wants,
+Margins::Margins(const Sweep& sweep, const std::vector<lease::Want>& wants,
                  std::vector<Candidate>& candidates)
-    : most_losses_(unbounded), most_losses_with_margin_(unbounded) {
+    : most_losses_(lease::unbounded), most_losses_with_margin_(lease::unbounded) {
     if (candidates.empty()) return;
     const auto remove_others = [&] {
         std::erase_if(candidates, [this](const Candidate& one) { return !admit(one); });
@@ -74,12 +76,12 @@ Margins::Margins(const Sweep& sweep, const std::vector<Want>& wants,
     };
     if (const Duration least = least_outage(sweep, candidates.front().result->setting);
         least.ns > 0)
-        demand({}, in_seconds(least));
+        demand({}, lease::in_seconds(least));
     for (const StatedStop& stop : stated_stops(sweep, wants))
-        demand(stop, stop.length_s * stop_margin);
-    double limit = unbounded;
-    for (const Want& want : wants)
-        if (limits_losses({want})) limit = std::min(limit, want.at_most);
+        demand(stop, stop.length_s * lease::stop_margin);
+    double limit = lease::unbounded;
+    for (const lease::Want& want : wants)
+        if (lease::limits_losses({want})) limit = std::min(limit, want.at_most);
     if (std::ranges::any_of(candidates, [limit](const Candidate& one) {
             return one.losses_with_margin <= limit;
         })) {
@@ -105,4 +107,4 @@ std::string_view Margins::objection_to(const Candidate& one) const {
     return loses_more ? narrow : "";
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -6,7 +6,7 @@
 #include <vector>
 
 /// The room that a recommended setting leaves, whatever the prices are.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// A setting has to survive more than this for an election of the service. In a simulated cluster,
 /// that takes up to 1.9 s, and then the holder has to find the new leader.
@@ -21,7 +21,7 @@ struct StatedStop {
         return is_pause ? one.pause_survived : one.outage_survived;
     }
 };
-std::vector<StatedStop> stated_stops(const Sweep& sweep, const std::vector<Want>& wants);
+std::vector<StatedStop> stated_stops(const Sweep& sweep, const std::vector<lease::Want>& wants);
 
 /// True if the setting survives a stated stop, but not one that is stop_margin times as long.
 bool lacks_margin(const Candidate& one, const StatedStop& stop);
@@ -34,7 +34,8 @@ class Margins {
 public:
     /// `candidates` are the settings that meet all targets. Removes those that leave too little
     /// room, but never all.
-    Margins(const Sweep& sweep, const std::vector<Want>& wants, std::vector<Candidate>& candidates);
+    Margins(const Sweep& sweep, const std::vector<lease::Want>& wants,
+            std::vector<Candidate>& candidates);
 
     /// Says which demand the candidate misses, or returns an empty text.
     std::string_view objection_to(const Candidate& one) const;
@@ -55,4 +56,4 @@ private:
     bool full_ = true;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

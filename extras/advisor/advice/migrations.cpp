@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -45,7 +45,7 @@ double stored_slowest_round_trip_s(const Json& report) {
     if (trips == nullptr) return 0;
     if (trips->at("measured").get<bool>()) return trips->at("longest_s").get<double>();
     const auto rate = stated_rate(*trips);
-    return rate ? in_seconds(rate->longest) : 0;
+    return rate ? lease::in_seconds(rate->longest) : 0;
 }
 
 }  // namespace
@@ -75,4 +75,4 @@ void migrate_report(Json& report) {
         for (const char* list : {"skipped", "notes"}) input.emplace(list, Json::array());
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -5,7 +5,7 @@
 
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 std::string length_text(Duration d) {
     const double in_s = static_cast<double>(d.ns) / 1e9;
@@ -17,11 +17,12 @@ std::string long_span(Duration d) {
     return hours < 48 ? fmt::format("{:.3g} h", hours) : fmt::format("{:.4g} days", hours / 24);
 }
 
-std::string interval_text(const Interval& interval) {
-    if (!std::isfinite(interval.high)) return fmt::format("over {}", number_text(interval.low));
-    const std::string low = number_text(interval.low);
-    const std::string high = number_text(interval.high);
+std::string interval_text(const lease::Interval& interval) {
+    if (!std::isfinite(interval.high))
+        return fmt::format("over {}", lease::number_text(interval.low));
+    const std::string low = lease::number_text(interval.low);
+    const std::string high = lease::number_text(interval.high);
     return low == high ? low : fmt::format("{} to {}", low, high);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

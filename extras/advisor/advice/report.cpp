@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 std::string csv_number(double value) {
@@ -18,7 +18,7 @@ std::string csv_number(double value) {
 std::string seconds_text(double seconds) {
     if (std::isinf(seconds)) return "?";
     const double step = seconds > 0 ? std::pow(10, std::floor(std::log10(seconds)) - 2) : 1;
-    return harness::span_text(Duration{std::llround(std::round(seconds / step) * step * 1e9)});
+    return text::span_text(Duration{std::llround(std::round(seconds / step) * step * 1e9)});
 }
 
 bool happened(const Figure& figure) {
@@ -29,7 +29,7 @@ std::string seconds_text(const Figure& figure) {
     return happened(figure) ? seconds_text(figure.value) : "unknown";
 }
 
-std::string setting_text(const Setting& setting) {
+std::string setting_text(const lease::Setting& setting) {
     // Such long times are printed in whole seconds, and a deadline must not be rounded up.
     const Duration exact = setting.stops_working_after();
     const Duration deadline = exact < seconds(1'000) ? exact : seconds(exact.ns / seconds(1).ns);
@@ -54,8 +54,10 @@ bool says_something(const Sweep& sweep) {
 
 std::string data_text(const Sweep& sweep, const Figure& figure) {
     if (sweep.observed.ns == 0) return "assumed";
-    if (std::isinf(figure.data.high)) return fmt::format("over {}", number_text(figure.data.low));
-    return fmt::format("{}-{}", number_text(figure.data.low), number_text(figure.data.high));
+    if (std::isinf(figure.data.high))
+        return fmt::format("over {}", lease::number_text(figure.data.low));
+    return fmt::format("{}-{}", lease::number_text(figure.data.low),
+                       lease::number_text(figure.data.high));
 }
 
 namespace {
@@ -66,7 +68,7 @@ std::string csv_row(const std::string& name, const SettingResult& one) {
     std::string out = fmt::format("{},{:.6g},{:.6g},{:.6g},{:.6g}", name, s(one.setting.lease),
                                   s(one.setting.stops_working_after()), s(one.setting.renew_every),
                                   s(one.setting.lock_delay));
-    for (const Metric& metric : metrics()) {
+    for (const lease::Metric& metric : lease::metrics()) {
         const Figure& figure = f.*figure_of(metric);
         for (const double value : {figure.value, figure.simulation.low, figure.simulation.high,
                                    figure.data.low, figure.data.high})
@@ -80,7 +82,7 @@ std::string csv_row(const std::string& name, const SettingResult& one) {
 
 std::string sweep_csv(const Sweep& sweep) {
     std::string out = "name,lease_s,deadline_s,renew_s,lock_delay_s";
-    for (const Metric& metric : metrics()) {
+    for (const lease::Metric& metric : lease::metrics()) {
         std::string name(metric.name);
         std::ranges::replace(name, ' ', '_');
         for (const char* suffix :
@@ -94,4 +96,4 @@ std::string sweep_csv(const Sweep& sweep) {
     return out;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -12,11 +12,11 @@
 #include <vector>
 
 /// Reports the results of a sweep as text and as files.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Everything that reports say about a sweep, besides its figures.
 struct Conclusions {
-    std::vector<Want> wants;
+    std::vector<lease::Want> wants;
     Answer answer;
     std::optional<Observed> observed;  ///< losses that the team counted with Sweep::now
     std::optional<Checked> checked;
@@ -38,7 +38,7 @@ bool happened(const Figure& figure);
 /// "stop", "outage", "partition", "failover", "slow answer", "disk stall"
 std::string_view to_string(Harm::Kind kind);
 /// Formats a setting: "40/39.9/13.3 s" is lease, deadline, renewal.
-std::string setting_text(const Setting& setting);
+std::string setting_text(const lease::Setting& setting);
 /// True if the world of the sweep contains anything that can cost a lease. If not, no setting is
 /// recommended.
 bool says_something(const Sweep& sweep);
@@ -63,7 +63,7 @@ struct AnswerLine {
         Doubt      ///< why the inputs do not support the advice, whatever the prices are
     } kind = Kind::Plain;
     std::string text;
-    harness::Tone tone = harness::Tone::Plain;
+    text::Tone tone = text::Tone::Plain;
     bool indented = false;
     /// If the answer does not fit on one screen, lines of the later ranks are left out first.
     enum class Rank {
@@ -85,7 +85,7 @@ struct AnswerLine {
 /// all this rests on. If no setting meets all targets, it says how close the nearest one comes.
 std::vector<AnswerLine> answer_lines(const Sweep& sweep, const Conclusions& conclusions);
 std::string answer_text(const Sweep& sweep, const Conclusions& conclusions,
-                        const harness::Paint& paint = {}, std::size_t width = 0);
+                        const text::Paint& paint = {}, std::size_t width = 0);
 /// Returns the answer, and every figure with its intervals, as one JSON object.
 std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions);
 /// Reads what sweep_json wrote, without the targets and the answer. `command` receives the command
@@ -98,4 +98,4 @@ Result<Sweep> merge(std::vector<Sweep> shards);
 /// intervals. The settings of known systems and today's setting come last, with their names.
 std::string sweep_csv(const Sweep& sweep);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -11,7 +11,7 @@
 
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -21,7 +21,7 @@ Json finite(double value) {
     return std::isfinite(value) ? Json(value) : Json();
 }
 
-Json interval_json(const Interval& interval) {
+Json interval_json(const lease::Interval& interval) {
     return Json::array({finite(interval.low), finite(interval.high)});
 }
 
@@ -33,22 +33,22 @@ Json figure_json(const Figure& figure, std::string_view unit) {
             {"assumed", figure.assumed}};
 }
 
-Json setting_json(const Setting& setting) {
+Json setting_json(const lease::Setting& setting) {
     return {{"name", setting.name},
-            {"lease_s", in_seconds(setting.lease)},
-            {"deadline_s", in_seconds(setting.stops_working_after())},
+            {"lease_s", lease::in_seconds(setting.lease)},
+            {"deadline_s", lease::in_seconds(setting.stops_working_after())},
             {"deadline_is_set", setting.deadline.ns > 0},
-            {"renew_s", in_seconds(setting.renew_every)},
-            {"retry_s", in_seconds(setting.retry_every)},
-            {"lock_delay_s", in_seconds(setting.lock_delay)},
+            {"renew_s", lease::in_seconds(setting.renew_every)},
+            {"retry_s", lease::in_seconds(setting.retry_every)},
+            {"lock_delay_s", lease::in_seconds(setting.lock_delay)},
             {"drift_bound_ppm", setting.drift_bound.value},
-            {"margin_s", in_seconds(setting.margin)},
+            {"margin_s", lease::in_seconds(setting.margin)},
             {"jitter_percent", setting.jitter_percent},
-            {"deadline_grace_s", in_seconds(setting.deadline_grace)},
-            {"poll_s", in_seconds(setting.poll_every)},
+            {"deadline_grace_s", lease::in_seconds(setting.deadline_grace)},
+            {"poll_s", lease::in_seconds(setting.poll_every)},
             {"poll_jitter_percent", setting.poll_jitter_percent},
             {"waiters_count_lease", setting.waiters_count_lease},
-            {"expires_late_s", in_seconds(setting.expires_late)},
+            {"expires_late_s", lease::in_seconds(setting.expires_late)},
             {"renewals_write", setting.renewals_write},
             {"failover_extends", setting.failover_extends}};
 }
@@ -56,7 +56,7 @@ Json setting_json(const Setting& setting) {
 Json harm_json(const Harm& harm) {
     return {{"kind", to_string(harm.kind)},
             {"where", harm.where},
-            {"length_s", in_seconds(harm.length)},
+            {"length_s", lease::in_seconds(harm.length)},
             {"times", harm.times},
             {"losses", harm.losses}};
 }
@@ -73,18 +73,18 @@ Json result_json(const SettingResult& result) {
     if (!result.setting.system.empty()) json["setting"]["system"] = result.setting.system;
     if (result.setting.release_on_cancel) json["setting"]["release_on_cancel"] = true;
     if (result.setting.accepts_slow_release) json["setting"]["accepts_slow_release"] = true;
-    json["simulated_s"] = in_seconds(result.simulated);
+    json["simulated_s"] = lease::in_seconds(result.simulated);
     json["counts"] = counts_json(result.counts);
     Json& figures = json["figures"];
-    for (const Metric& metric : metrics())
+    for (const lease::Metric& metric : lease::metrics())
         figures[std::string(metric.name)] =
             figure_json(result.figures.*figure_of(metric), metric.unit);
     if (result.counted_losses)
         json["counted_losses"] = figure_json(*result.counted_losses, "a month");
     json["skew_ratio"] = result.figures.skew_ratio;
-    json["skew_s"] = in_seconds(result.figures.skew);
+    json["skew_s"] = lease::in_seconds(result.figures.skew);
     json["cannot_be_kept"] = cannot_be_kept(result);
-    json["outage_borne_s"] = in_seconds(result.figures.outage_borne);
+    json["outage_borne_s"] = lease::in_seconds(result.figures.outage_borne);
     json["pause_borne_s"] = pause_survived(result);
     if (const auto& expected = result.expected)
         json["expected"] = {{"losses", expected->losses},
@@ -96,7 +96,7 @@ Json result_json(const SettingResult& result) {
     json["causes"] = Json::array();
     for (const Cause& cause : result.causes)
         json["causes"].push_back({{"kind", to_string(cause.kind)},
-                                  {"shortest_s", in_seconds(cause.shortest)},
+                                  {"shortest_s", lease::in_seconds(cause.shortest)},
                                   {"losses", cause.losses}});
     json["steps"] = result.steps;
     json["digest"] = fmt::format("{:016x}", result.digest);
@@ -116,15 +116,16 @@ Json input_json(const Input& input) {
     json["notes"] = input.notes;
     if (!input.measured) return json;
     json["count"] = input.count;
-    json["observed_s"] = in_seconds(input.observed);
-    json["longest_s"] = in_seconds(input.longest);
+    json["observed_s"] = lease::in_seconds(input.observed);
+    json["longest_s"] = lease::in_seconds(input.longest);
     json["longest_where"] = input.longest_where;
     if (input.stalls > 0) json["stalls"] = input.stalls;
     json["lengths"] = Json::array();
-    for (const data::Bucket& bucket : input.lengths)
+    for (const logs::Bucket& bucket : input.lengths)
         json["lengths"].push_back(
-            {{"above_s", in_seconds(bucket.above)},
-             {"up_to_s", bucket.up_to == Duration::max() ? Json() : Json(in_seconds(bucket.up_to))},
+            {{"above_s", lease::in_seconds(bucket.above)},
+             {"up_to_s",
+              bucket.up_to == Duration::max() ? Json() : Json(lease::in_seconds(bucket.up_to))},
              {"count", bucket.count}});
     return json;
 }
@@ -174,7 +175,7 @@ void put_costs(Json& json, const Sweep& sweep, const Conclusions& conclusions) {
     json["keep_now"] = conclusions.answer.keep_now;
     const Support support = support_of(sweep, conclusions);
     json["supported"] = support.is_full();
-    if (support.short_log) json["log_needed_s"] = in_seconds(telling_log);
+    if (support.short_log) json["log_needed_s"] = lease::in_seconds(telling_log);
     const auto even_json = [](const std::optional<BreakEven>& even) {
         return even ? Json{{"loss_cost_s", even->loss_cost_s}, {"position", even->rival->position}}
                     : Json();
@@ -198,7 +199,7 @@ void put_answer(Json& json, const Sweep& sweep, const Conclusions& conclusions) 
     put_costs(json, sweep, conclusions);
     if (conclusions.checked)
         json["observed"] = {{"losses", conclusions.observed->losses},
-                            {"in_s", in_seconds(conclusions.observed->in)},
+                            {"in_s", lease::in_seconds(conclusions.observed->in)},
                             {"expected", conclusions.checked->expected},
                             {"from", conclusions.checked->least},
                             {"to", conclusions.checked->most},
@@ -213,7 +214,7 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
     Json json{{"lockstep_lease", 4},
               {"command", conclusions.command},
               {"seed", sweep.seed},
-              {"span_s", in_seconds(sweep.span)},
+              {"span_s", lease::in_seconds(sweep.span)},
               {"release", sweep.release},
               {"fidelity", sweep.fidelity == Fidelity::Full ? "full" : "lease"},
               {"identity", fmt::format("{:016x}", sweep.identity)},
@@ -222,7 +223,7 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
               {"total", sweep.total},
               {"whole", sweep.whole},
               {"axes", sweep.axes},
-              {"observed_s", in_seconds(sweep.observed)},
+              {"observed_s", lease::in_seconds(sweep.observed)},
               {"crashes_a_month", sweep.crashes_a_month},
               {"deploys_a_month", sweep.deploys_a_month},
               {"crashes_by_default", sweep.crashes_by_default},
@@ -239,12 +240,12 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
     json["marked"] = results_json(sweep.marked);
     if (sweep.now) json["now"] = result_json(*sweep.now);
     if (sweep.now_is_scaled) json["now_is_scaled"] = true;
-    json["slow_round_trip_s"] = in_seconds(sweep.round_trips.slow);
-    json["slowest_round_trip_s"] = in_seconds(sweep.round_trips.slowest);
+    json["slow_round_trip_s"] = lease::in_seconds(sweep.round_trips.slow);
+    json["slowest_round_trip_s"] = lease::in_seconds(sweep.round_trips.slowest);
     json["unlisted_total"] = sweep.unlisted_total;
     json["unlisted"] = results_json(sweep.unlisted);
     if (sweep.shards == 1) put_answer(json, sweep, conclusions);
     return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -21,7 +21,7 @@
 
 /// Reads what report_json.cpp writes. If a member is missing or has another type, the JSON library
 /// throws an exception. read_sweep() turns it into an error.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -64,8 +64,8 @@ std::uint64_t count_of(const Json& json) {
     return json.get<std::uint64_t>();
 }
 
-Interval interval(const Json& json) {
-    const Interval made{number(json.at(0)), number(json.at(1))};
+lease::Interval interval(const Json& json) {
+    const lease::Interval made{number(json.at(0)), number(json.at(1))};
     if (!(made.low >= 0 && made.low <= made.high && made.low <= 1e15))
         throw Nonsense{fmt::format("found an interval from {} to {}", made.low, made.high)};
     return made;
@@ -78,11 +78,11 @@ Figure figure(const Json& json) {
 
 /// Makes text from a file printable, so that it cannot control the terminal.
 std::string shown(const Json& json) {
-    return harness::printable(json.get<std::string>());
+    return text::printable(json.get<std::string>());
 }
 
-Setting setting(const Json& json) {
-    Setting made;
+lease::Setting setting(const Json& json) {
+    lease::Setting made;
     made.name = shown(json.at("name"));
     made.lease = duration(json.at("lease_s"));
     if (json.at("deadline_is_set").get<bool>()) made.deadline = duration(json.at("deadline_s"));
@@ -102,7 +102,7 @@ Setting setting(const Json& json) {
     if (json.contains("system")) made.system = shown(json.at("system"));
     made.release_on_cancel = json.value("release_on_cancel", false);
     made.accepts_slow_release = json.value("accepts_slow_release", false);
-    if (const std::string why = why_not(made); !why.empty()) throw Nonsense{why};
+    if (const std::string why = lease::why_not(made); !why.empty()) throw Nonsense{why};
     return made;
 }
 
@@ -133,7 +133,7 @@ SettingResult result(const Json& json) {
                    count_of(counts.at("taken_over")), count_of(counts.at("refused_writes")),
                    count_of(counts.at("crashes")),    count_of(counts.at("releases")),
                    count_of(counts.at("renewals"))};
-    for (const Metric& metric : metrics())
+    for (const lease::Metric& metric : lease::metrics())
         made.figures.*figure_of(metric) = figure(json.at("figures").at(std::string(metric.name)));
     if (json.contains("counted_losses")) made.counted_losses = figure(json.at("counted_losses"));
     made.figures.skew_ratio = json.at("skew_ratio").get<double>();
@@ -246,10 +246,10 @@ void make_losses_comparable(Sweep& sweep) {
 Result<Sweep> read_sweep(const std::string& name, std::string_view json, std::string& command) {
     const auto refused = [&](const std::string& why) {
         return Error{fmt::format("is not a result of `{} lease --json`: {}",
-                                 harness::program_name(), harness::printable(why)),
+                                 harness::program_name(), text::printable(why)),
                      name, 0, 0};
     };
-    if (const auto error = data::check_json_nesting(json)) return refused(error->message);
+    if (const auto error = input::check_json_nesting(json)) return refused(error->message);
     try {
         return parsed(Json::parse(json), command);
     } catch (const Json::exception& e) {
@@ -276,8 +276,8 @@ Result<Sweep> merge(std::vector<Sweep> shards) {
                 fmt::format("the results of part {0}/{2} (release {3}) and part {1}/{2} (release "
                             "{4}) differ: if the options and data were the same, these releases "
                             "simulate them differently. Simulate all parts with one release",
-                            whole.shard + 1, part.shard + 1, count,
-                            harness::printable(whole.release), harness::printable(part.release)));
+                            whole.shard + 1, part.shard + 1, count, text::printable(whole.release),
+                            text::printable(part.release)));
         if (!same || part.shards != count)
             return refused(
                 "these are parts of different sweeps; expected the same settings, data, span and "
@@ -318,4 +318,4 @@ Result<Sweep> merge(std::vector<Sweep> shards) {
     return whole;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -18,11 +18,11 @@
 #include <tuple>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
-Choice exactly(Duration length) {
-    return {Choice::Kind::Fixed, length, length, {}, {}};
+lease::Choice exactly(Duration length) {
+    return {lease::Choice::Kind::Fixed, length, length, {}, {}};
 }
 
 /// Returns the candidates that are the cheapest at some price of a loss. They are the corners of
@@ -57,8 +57,8 @@ std::vector<const Candidate*> cheapest_at_some_price(const std::vector<Candidate
 struct Tier {
     std::vector<SettingResult> allowed;  ///< they are expected to meet all targets
     std::vector<SettingResult> all;
-    std::vector<Setting> at_limits;  ///< on both sides of each limit that a target sets
-    Duration longest_quick;          ///< the longest lease that meets the targets for waits
+    std::vector<lease::Setting> at_limits;  ///< on both sides of each limit that a target sets
+    Duration longest_quick;                 ///< the longest lease that meets the targets for waits
     /// More frequent renewals win back a few of their intervals, and some rounding. So no quick
     /// setting with them survives more than this lease does here.
     Duration reach;
@@ -79,7 +79,8 @@ struct Coping {
 
 class Search {
 public:
-    Search(Choices choices, const SweepPlan& plan, const std::vector<Want>& wants, Sweep inputs)
+    Search(lease::Choices choices, const SweepPlan& plan, const std::vector<lease::Want>& wants,
+           Sweep inputs)
         : choices_(std::move(choices)),
           plan_(plan),
           wants_(wants),
@@ -87,11 +88,11 @@ public:
           world_(simulated_world(plan)),
           expectation_(world_, choices_.base.retry_every),
           limits_(plan, wants),
-          leases_(grid_leases(longest_lease())),
+          leases_(lease::grid_leases(longest_lease())),
           plotted_(plotted_leases()),
-          renews_freely_(choices_.round_renew && can_set_renewal(choices_.base)) {}
+          renews_freely_(choices_.round_renew && lease::can_set_renewal(choices_.base)) {}
 
-    std::vector<Setting> run() {
+    std::vector<lease::Setting> run() {
         const Tier usual = tier_of(Duration::max());
         for (const SettingResult& one : usual.all) {
             // Just beyond the limit, a lease might meet it in one sweep, and miss it in the next.
@@ -104,9 +105,9 @@ public:
         keep_cheapest(tier.allowed.empty() ? plain.all : tier.allowed);
         keep_rival_of_now(tier.allowed);
         if (keeps_preset()) keep(choices_.base);
-        for (const Setting& setting : tier.at_limits) keep(setting);
+        for (const lease::Setting& setting : tier.at_limits) keep(setting);
         if (tier.allowed.empty() && wants_.size() > 1) keep_limits_of_each_target();
-        std::ranges::stable_sort(found_, {}, [](const Setting& one) {
+        std::ranges::stable_sort(found_, {}, [](const lease::Setting& one) {
             return std::tuple{one.lease, one.renew_every, one.deadline, one.lock_delay};
         });
         return std::move(found_);
@@ -120,7 +121,7 @@ private:
             longest_s = std::max(longest_s, stop.length_s);
         constexpr Duration month = seconds(std::int64_t{30} * 86'400);
         Duration lease = seconds(7'200);
-        while (in_seconds(lease) < 4 * longest_s && lease < month) lease = lease * 2;
+        while (lease::in_seconds(lease) < 4 * longest_s && lease < month) lease = lease * 2;
         return lease;
     }
 
@@ -130,23 +131,23 @@ private:
         std::vector<Duration> plotted;
         const std::size_t steps = std::max<std::size_t>(choices_.points, 2) - 1;
         if (choices_.points == 0) return plotted;
-        if (choices_.points <= round_leases_s.size())
+        if (choices_.points <= lease::round_leases_s.size())
             for (std::size_t i = 0; i <= steps; ++i)
-                plotted.push_back(
-                    seconds(round_leases_s.at(i * (round_leases_s.size() - 1) / steps)));
+                plotted.push_back(seconds(
+                    lease::round_leases_s.at(i * (lease::round_leases_s.size() - 1) / steps)));
         else
             for (const Duration lease : choices_.lease.values({}, choices_.points))
                 plotted.push_back(*std::ranges::lower_bound(leases_, lease));
         return plotted;
     }
 
-    bool is_plotted(const Setting& setting) const {
+    bool is_plotted(const lease::Setting& setting) const {
         return std::ranges::count(plotted_, setting.lease) > 0 &&
                (!renews_freely_ ||
                 setting.renew_every == renewal_for(setting.lease, Duration::max()));
     }
 
-    void keep(const Setting& setting) {
+    void keep(const lease::Setting& setting) {
         if (std::ranges::count(found_, setting) == 0) found_.push_back(setting);
     }
 
@@ -166,11 +167,11 @@ private:
 
     /// The answer says of each target whether it can be met alone.
     void keep_limits_of_each_target() {
-        for (const Want& want : wants_) {
-            const std::vector<Want> alone{want};
+        for (const lease::Want& want : wants_) {
+            const std::vector<lease::Want> alone{want};
             Search search(choices_, plan_, alone, inputs_);
             const Tier tier = search.needed_tier(search.tier_of(Duration::max()), true);
-            for (const Setting& setting : tier.at_limits) keep(setting);
+            for (const lease::Setting& setting : tier.at_limits) keep(setting);
             if (tier.at_limits.empty() && !tier.allowed.empty()) keep(tier.allowed.front().setting);
         }
     }
@@ -178,7 +179,7 @@ private:
     Coping coping_of(const std::vector<SettingResult>& results,
                      Duration longest_lease = Duration::max()) const {
         std::vector<StatedStop> given_up = stated_stops(inputs_, wants_);
-        double losses = unbounded;
+        double losses = lease::unbounded;
         for (const SettingResult& one : results) {
             if (one.setting.lease > longest_lease) continue;
             losses = std::min(losses, one.expected.value_or(Expected{}).losses);
@@ -212,7 +213,8 @@ private:
         bool is_worth_trying = !wants_.empty() && may_cope_better(tier, tier);
         for (const std::int64_t ms : {10'000, 5'000, 2'000, 1'000, 500, 200, 100, 50, 20}) {
             const Duration renewal = milliseconds(ms);
-            if (renewal >= std::min(usual_renewal(choices_.base, {}), choices_.rarest_renewal))
+            if (renewal >=
+                std::min(lease::usual_renewal(choices_.base, {}), choices_.rarest_renewal))
                 continue;
             const bool meets_targets = !tier.allowed.empty();
             const bool for_margin =
@@ -237,28 +239,30 @@ private:
     }
 
     Duration renewal_for(Duration lease, Duration at_most) const {
-        Duration renewal =
-            std::min({usual_renewal(choices_.base, lease), at_most, choices_.rarest_renewal});
-        for (const Want& want : wants_) {
+        Duration renewal = std::min(
+            {lease::usual_renewal(choices_.base, lease), at_most, choices_.rarest_renewal});
+        for (const lease::Want& want : wants_) {
             if (figure_of(*want.metric) != &Figures::renewals) continue;
             // The figure is for 1,000 sessions, and jitter only shortens an interval.
             const double jitter = static_cast<double>(choices_.base.jitter_percent) / 200 + 0.01;
             const double least_s = std::min(1'000 / want.at_most / (1 - jitter), 1e6);
-            const bool whole = least_s > 3 || choices_.base.system == patroni.name;
+            const bool whole = least_s > 3 || choices_.base.system == lease::patroni.name;
             const Duration step = whole ? seconds(1) : milliseconds(100);
-            renewal = std::max(renewal, step * std::llround(std::ceil(least_s / in_seconds(step))));
+            renewal = std::max(renewal,
+                               step * std::llround(std::ceil(least_s / lease::in_seconds(step))));
         }
         return renewal;
     }
 
     /// Returns the choices with one value of each range that the user gave.
-    std::vector<Choices> shapes() const {
+    std::vector<lease::Choices> shapes() const {
         constexpr std::size_t points = 5;
-        std::vector<Choices> all{choices_};
-        for (const auto axis : {&Choices::renew, &Choices::deadline, &Choices::lock_delay}) {
+        std::vector<lease::Choices> all{choices_};
+        for (const auto axis :
+             {&lease::Choices::renew, &lease::Choices::deadline, &lease::Choices::lock_delay}) {
             if (!(choices_.*axis).is_range()) continue;
-            std::vector<Choices> more;
-            for (const Choices& shape : all)
+            std::vector<lease::Choices> more;
+            for (const lease::Choices& shape : all)
                 for (const Duration value : (choices_.*axis).round_values({}, points))
                     more.emplace_back(shape).*axis = exactly(value);
             all = std::move(more);
@@ -267,9 +271,9 @@ private:
     }
 
     /// Adds the setting with this lease to `to`, unless it is impossible or unsafe.
-    void add(Choices shape, Duration lease, std::vector<SettingResult>& to) const {
-        const Setting& base = choices_.base;
-        const systems::System* system = system_named(base.system);
+    void add(lease::Choices shape, Duration lease, std::vector<SettingResult>& to) const {
+        const lease::Setting& base = choices_.base;
+        const systems::System* system = lease::system_named(base.system);
         if (system != nullptr && system->granted(lease) != lease) return;
         shape.lease = exactly(lease);
         shape.round_lease = shape.round_renew = shape.round_deadline = false;
@@ -277,22 +281,22 @@ private:
         if (renewal.ns <= 0 || renewal >= lease) return;
         if (choices_.round_deadline)
             if (const auto deadline =
-                    longest_deadline(base, lease, renewal, world_.drift,
-                                     inputs_.round_trips.slowest, choices_.least_room))
+                    lease::longest_deadline(base, lease, renewal, world_.drift,
+                                            inputs_.round_trips.slowest, choices_.least_room))
                 shape.deadline = exactly(*deadline);
-        const auto settings = settings_of(shape);
+        const auto settings = lease::settings_of(shape);
         if (!settings) return;
-        const Setting& setting = settings.value().front();
+        const lease::Setting& setting = settings.value().front();
         // --emit repairs a renewal that its system refuses, which gives a setting off the grid.
         if (renews_freely_ && setting.renew_every != renewal) return;
         // No lease helps if the user asks for a share of it that the clients refuse.
-        if (system != &own_clients || own_clients_can_renew(setting) ||
-            shape.renew.kind != Choice::Kind::Fixed)
+        if (system != &lease::own_clients || lease::own_clients_can_renew(setting) ||
+            shape.renew.kind != lease::Choice::Kind::Fixed)
             add(setting, to);
     }
 
-    void add(const Setting& setting, std::vector<SettingResult>& to) const {
-        if (!fits_inputs(setting, inputs_) || !is_granted(setting)) return;
+    void add(const lease::Setting& setting, std::vector<SettingResult>& to) const {
+        if (!fits_inputs(setting, inputs_) || !lease::is_granted(setting)) return;
         SettingResult& made = to.emplace_back();
         made.setting = setting;
         made.expected = expectation_.of(setting);
@@ -301,7 +305,7 @@ private:
 
     Tier tier_of(Duration renewal_at_most) {
         Tier tier;
-        for (Choices shape : shapes()) {
+        for (lease::Choices shape : shapes()) {
             shape.base.name.clear();
             std::vector<SettingResult> chain;
             for (const Duration lease : leases_) {
@@ -319,7 +323,7 @@ private:
     /// more of the lease is over when the holder crashes.
     Tier rare_tier_of(Duration lease) {
         Tier tier;
-        for (Choices shape : shapes()) {
+        for (lease::Choices shape : shapes()) {
             shape.base.name.clear();
             std::vector<SettingResult> chain;
             const Duration most_often = renewal_for(lease, Duration::max());
@@ -334,12 +338,12 @@ private:
 
     /// True if the preset's own times are a candidate that the grid lacks.
     bool keeps_preset() const {
-        const Setting& base = choices_.base;
+        const lease::Setting& base = choices_.base;
         return renews_freely_ && choices_.round_deadline && !base.name.empty() &&
-               !base.system.empty() && !is_of_own_clients(base) &&
-               choices_.lock_delay.kind == Choice::Kind::Unset &&
+               !base.system.empty() && !lease::is_of_own_clients(base) &&
+               choices_.lock_delay.kind == lease::Choice::Kind::Unset &&
                base.renew_every <= choices_.rarest_renewal && fits_inputs(base, inputs_) &&
-               base.deadline <= deadline_with_room(base, choices_.least_room);
+               base.deadline <= lease::deadline_with_room(base, choices_.least_room);
     }
 
     /// Finds by simulation which settings of the chain meet the targets.
@@ -353,7 +357,7 @@ private:
             tier.is_promising = true;
             return;
         }
-        const Setting& quick = chain[end - 1].setting;
+        const lease::Setting& quick = chain[end - 1].setting;
         tier.longest_quick = std::max(tier.longest_quick, quick.lease);
         const Duration reach = quick.lease + quick.lease / 10 + quick.renew_every * 8 + seconds(3);
         tier.reach = std::max(tier.reach, reach);
@@ -389,20 +393,21 @@ private:
         // The cost falls steeply up to the first setting that outlasts a trouble. Today's setting
         // has to stand up to these, and the closed forms know nothing of slow answers.
         std::vector<StatedStop> troubles = stated_stops(inputs_, wants_);
-        troubles.push_back({true, in_seconds(longest_of(world_.round_trip))});
+        troubles.push_back({true, lease::in_seconds(longest_of(world_.round_trip))});
         for (const StatedStop& stop : troubles) {
             const auto quickest =
                 std::ranges::min_element(candidates, {}, [&](const Candidate& one) {
-                    return stop.survived_by(one) >= stop.length_s * stop_margin ? one.crash_wait
-                                                                                : unbounded;
+                    return stop.survived_by(one) >= stop.length_s * lease::stop_margin
+                               ? one.crash_wait
+                               : lease::unbounded;
                 });
             if (quickest != candidates.end()) keep(quickest->result->setting);
         }
     }
 
-    const Choices choices_;
+    const lease::Choices choices_;
     const SweepPlan& plan_;
-    const std::vector<Want>& wants_;
+    const std::vector<lease::Want>& wants_;
     const Sweep inputs_;
     const Conditions world_;
     const Expectation expectation_;
@@ -410,17 +415,18 @@ private:
     const std::vector<Duration> leases_;
     const std::vector<Duration> plotted_;
     const bool renews_freely_;
-    std::vector<Setting> found_;
+    std::vector<lease::Setting> found_;
 };
 
 }  // namespace
 
-Result<std::vector<Setting>> searched_settings(const Choices& choices, const SweepPlan& plan,
-                                               const std::vector<Want>& wants) {
+Result<std::vector<lease::Setting>> searched_settings(const lease::Choices& choices,
+                                                      const SweepPlan& plan,
+                                                      const std::vector<lease::Want>& wants) {
     auto inputs = sweep_without_results(plan);
     if (!inputs) return inputs.error();
     inputs.value().searched = true;
     return Search(choices, plan, wants, std::move(inputs).value()).run();
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

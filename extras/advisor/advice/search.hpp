@@ -5,7 +5,7 @@
 
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// For a user who gave no leases: returns the settings to simulate, in the order of their leases.
 ///
@@ -17,7 +17,8 @@ namespace lockstep::lease {
 ///
 /// Renewal and deadline are searched if Choices::round_renew and round_deadline say that the user
 /// has left them open. `plan` has the world, the span and the seed.
-Result<std::vector<Setting>> searched_settings(const Choices& choices, const SweepPlan& plan,
-                                               const std::vector<Want>& wants);
+Result<std::vector<lease::Setting>> searched_settings(const lease::Choices& choices,
+                                                      const SweepPlan& plan,
+                                                      const std::vector<lease::Want>& wants);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

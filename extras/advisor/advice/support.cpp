@@ -6,10 +6,10 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
-bool knows_outages(const Sweep& sweep, const std::vector<Want>& wants) {
-    return outage_to_survive(wants).ns > 0 ||
+bool knows_outages(const Sweep& sweep, const std::vector<lease::Want>& wants) {
+    return lease::outage_to_survive(wants).ns > 0 ||
            std::ranges::any_of(sweep.inputs, [](const Input& input) {
                return input.kind() == Input::Kind::Outages ||
                       input.kind() == Input::Kind::Partitions;
@@ -38,7 +38,7 @@ std::vector<StatedStop> given_up_by(const SettingResult& result, const Sweep& sw
 Support support_of(const Sweep& sweep, const Conclusions& conclusions) {
     const Prices& prices = conclusions.answer.prices;
     // The intervals of such a target already allow for the length of the logs.
-    const bool has_limit = limits_losses(conclusions.wants);
+    const bool has_limit = lease::limits_losses(conclusions.wants);
     const auto is_short = [has_limit](const Input& input) {
         return !has_limit && input.observed.ns > 0 && input.observed < telling_log;
     };
@@ -52,10 +52,10 @@ Support support_of(const Sweep& sweep, const Conclusions& conclusions) {
     support.short_log = !has_limit && sweep.observed.ns > 0 && sweep.observed < telling_log;
     support.without_rate = input_without_rate(sweep, conclusions.wants, prices);
     support.hangs_on_pauses =
-        !says_enough(Input::Kind::Pauses) && pause_to_survive(conclusions.wants).ns == 0;
+        !says_enough(Input::Kind::Pauses) && lease::pause_to_survive(conclusions.wants).ns == 0;
     support.hangs_on_outages = !says_enough(Input::Kind::Outages) &&
                                !says_enough(Input::Kind::Partitions) &&
-                               outage_to_survive(conclusions.wants).ns == 0;
+                               lease::outage_to_survive(conclusions.wants).ns == 0;
     return support;
 }
 
@@ -75,4 +75,4 @@ std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep
     return "";
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,7 +7,7 @@
 #include <vector>
 
 /// How well the inputs support the recommended setting, and what would change the answer.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 struct Support {
     bool short_log = false;
@@ -33,8 +33,8 @@ std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep
                             const Conclusions& conclusions);
 
 /// True if an input or a target says for how long the holder may not reach the service.
-bool knows_outages(const Sweep& sweep, const std::vector<Want>& wants);
+bool knows_outages(const Sweep& sweep, const std::vector<lease::Want>& wants);
 /// Returns an input that can cost leases and has values of unknown length, or null.
 const Input* open_ended_input(const Sweep& sweep);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 std::string fencing_advice(const systems::System& system) {
@@ -24,8 +24,8 @@ std::string fencing_advice(const systems::System& system) {
 }
 
 /// Allows for rounding, as in 13.3 s for a third of 40 s.
-bool has_own_renewal(const Setting& setting) {
-    const systems::System* system = system_named(setting.system);
+bool has_own_renewal(const lease::Setting& setting) {
+    const systems::System* system = lease::system_named(setting.system);
     if (system == nullptr || system->renewal_is_setting) return false;
     const Duration usual = system->renew_every.of(setting.lease);
     return std::abs((setting.renew_every - usual).ns) > usual.ns / 100;
@@ -37,21 +37,22 @@ std::string room_text(Duration room) {
     return fmt::format("{:.10g} s", static_cast<double>(hundredths) / 100);
 }
 
-bool any_setting(const Sweep& sweep, bool (*has)(const Setting&)) {
+bool any_setting(const Sweep& sweep, bool (*has)(const lease::Setting&)) {
     return std::ranges::any_of(sweep.results, has, &SettingResult::setting) ||
            (sweep.now && has(sweep.now->setting));
 }
 
 /// The deadline of Lockstep's clients bears less drift with longer leases.
 void add_note_on_longest_lease(const Sweep& sweep, std::vector<AnswerLine>& notes) {
-    const Setting& base = sweep.results.front().setting;
-    if (!has_fixed_deadline(base) || sweep.drift.value <= base.drift_bound.value) return;
-    for (const Duration lease : grid_leases(seconds(86'400)))
-        if (overlaps_avoidably(with_times(base, lease, {}, base.renew_every), sweep.drift)) {
+    const lease::Setting& base = sweep.results.front().setting;
+    if (!lease::has_fixed_deadline(base) || sweep.drift.value <= base.drift_bound.value) return;
+    for (const Duration lease : lease::grid_leases(seconds(86'400)))
+        if (lease::overlaps_avoidably(lease::with_times(base, lease, {}, base.renew_every),
+                                      sweep.drift)) {
             notes.push_back(warning_line(
                 fmt::format("Leases from {} on are ruled out: the client's fixed deadline does not "
                             "bear this --drift with them. Try --preset embedded.",
-                            harness::span_text(lease)),
+                            text::span_text(lease)),
                 AnswerLine::Rank::Essential));
             return;
         }
@@ -59,33 +60,35 @@ void add_note_on_longest_lease(const Sweep& sweep, std::vector<AnswerLine>& note
 
 void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes) {
     add_note_on_longest_lease(sweep, notes);
-    if (any_setting(sweep, has_own_deadline))
+    if (any_setting(sweep, lease::has_own_deadline))
         notes.push_back(
             warning_line("Lockstep's clients cannot be set to your deadline. Its figures hold "
                          "for a client that stops at that time."));
-    if (any_setting(sweep, [](const Setting& one) { return !own_clients_can_renew(one); }))
+    if (any_setting(sweep,
+                    [](const lease::Setting& one) { return !lease::own_clients_can_renew(one); }))
         notes.push_back(warning_line(
             "Lockstep's clients renew at least three times in a lease. The figures for rarer "
             "renewals hold for a client that retries as they do."));
 }
 
 /// Returns why the setting leaves too little time for a reply, or an empty text.
-std::string why_too_tight(const Setting& setting, const Sweep& sweep) {
-    if (std::string why = why_unfit(setting, sweep.round_trips); !why.empty()) return why;
-    if (std::string why = why_unsafe(setting); !why.empty()) return why;
-    if (overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest) &&
-        !overlaps_avoidably(setting, sweep.drift))
+std::string why_too_tight(const lease::Setting& setting, const Sweep& sweep) {
+    if (std::string why = lease::why_unfit(setting, sweep.round_trips); !why.empty()) return why;
+    if (std::string why = lease::why_unsafe(setting); !why.empty()) return why;
+    if (lease::overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest) &&
+        !lease::overlaps_avoidably(setting, sweep.drift))
         return "with this --rtt, a cut-off leader works beside the next one";
     if (!lacks_usual_room(setting, sweep)) return "";
     return fmt::format("{}a reply that takes over {} can give two leaders; expected room for {}",
                        sweep.drift.value > 0 ? "with this --drift, " : "",
-                       room_text(room_for_answer(setting, sweep.drift)), room_text(usual_room()));
+                       room_text(lease::room_for_answer(setting, sweep.drift)),
+                       room_text(lease::usual_room()));
 }
 
 /// Warns about settings that leave too little time for the round trips. Adds at most one warning
 /// for the user's current setting, and one for the other settings of the sweep.
 void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes) {
-    const auto add = [&](const char* words, const Setting& setting) {
+    const auto add = [&](const char* words, const lease::Setting& setting) {
         const std::string why = why_too_tight(setting, sweep);
         if (!why.empty())
             notes.push_back(
@@ -120,7 +123,7 @@ bool names_other_system(std::string_view command) {
 
 void add_notes_on_own_times(const Sweep& sweep, const systems::System& system,
                             std::vector<AnswerLine>& notes) {
-    if (any_setting(sweep, has_own_deadline))
+    if (any_setting(sweep, lease::has_own_deadline))
         notes.push_back(warning_line(
             "The library does not stop the holder at the deadline that you gave. The figures for "
             "this deadline hold only if your program stops by its own timer."));
@@ -133,7 +136,7 @@ void add_notes_on_own_times(const Sweep& sweep, const systems::System& system,
 
 void add_notes_on_hangs(const Sweep& sweep, const systems::System& system,
                         std::vector<AnswerLine>& notes) {
-    const bool hangs = any_setting(sweep, waits_for_timeout);
+    const bool hangs = any_setting(sweep, lease::waits_for_timeout);
     if (&system == &systems::kubernetes && !hangs)
         notes.push_back(
             warning_line("If requests hang in an outage instead of failing, a shorter outage can "
@@ -149,8 +152,9 @@ void add_notes_on_hangs(const Sweep& sweep, const systems::System& system,
 void add_notes_on_safety(const Sweep& sweep, const systems::System& system,
                          std::vector<AnswerLine>& notes) {
     add_notes_on_round_trips(sweep, notes);
-    if (sweep.now && has_own_deadline(sweep.now->setting) && overlaps_after_cut(system) &&
-        !has_own_deadline(sweep.results.front().setting))
+    if (sweep.now && lease::has_own_deadline(sweep.now->setting) &&
+        lease::overlaps_after_cut(system) &&
+        !lease::has_own_deadline(sweep.results.front().setting))
         notes.push_back(warning_line(
             "Keep the timer of your program, and let it end before the new lease does. Without it, "
             "a cut-off holder works beside the next one.",
@@ -162,7 +166,7 @@ void add_notes_on_safety(const Sweep& sweep, const systems::System& system,
 std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view command,
                                      const SettingResult* advised) {
     using Rank = AnswerLine::Rank;
-    const Setting& setting = sweep.results.front().setting;
+    const lease::Setting& setting = sweep.results.front().setting;
     std::vector<AnswerLine> lines;
     const auto assume = [&lines](std::string text, Rank rank) {
         lines.push_back({AnswerLine::Kind::Basis, std::move(text), {}, false, rank, "assumed"});
@@ -181,10 +185,10 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
     if (sweep.searched && setting.system == systems::kubernetes.name && !sweep.room_is_given &&
         sweep.round_trips.slowest.ns == 0) {
         const Duration today =
-            sweep.now ? room_for_answer(sweep.now->setting, sweep.drift) : Duration{};
-        const Duration wanted = std::max(today, usual_room());
+            sweep.now ? lease::room_for_answer(sweep.now->setting, sweep.drift) : Duration{};
+        const Duration wanted = std::max(today, lease::usual_room());
         const Duration left =
-            advised != nullptr ? room_for_answer(advised->setting, sweep.drift) : wanted;
+            advised != nullptr ? lease::room_for_answer(advised->setting, sweep.drift) : wanted;
         assume(fmt::format("a reply may take {}, as {} allows (--rtt)",
                            room_text(std::min(wanted, left)),
                            left < wanted     ? "this setting"
@@ -192,18 +196,18 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
                                              : "client-go's default"),
                Rank::Comparison);
     }
-    if (any_setting(sweep, waits_for_timeout) && setting.system != systems::zookeeper.name)
+    if (any_setting(sweep, lease::waits_for_timeout) && setting.system != systems::zookeeper.name)
         assume(setting.system == systems::kubernetes.name
                    ? "packets may vanish. A lost renewal then hangs for half of renewDeadline, or "
                      "for 45 s if your client has no timeout; the worse case counts"
                    : "packets may vanish. A lost heartbeat then hangs for 30 s, unless you have "
                      "shortened the SDK's timeout; the worse case counts",
                Rank::Comparison);
-    if (!is_of_own_clients(setting)) return lines;
+    if (!lease::is_of_own_clients(setting)) return lines;
     assume("Lockstep's HTTP client (C++, Python, lockstepctl); for core/client: --preset embedded",
            Rank::Comparison);
-    const Setting usual = own_client_defaults();
-    if (!has_own_deadline(setting))
+    const lease::Setting usual = lease::own_client_defaults();
+    if (!lease::has_own_deadline(setting))
         assume(fmt::format("its deadline is up to {}% early, to let running work end and to allow "
                            "for slow clocks",
                            (usual.lease - usual.stops_working_after()).ns * 100 / usual.lease.ns),
@@ -211,7 +215,7 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
     return lines;
 }
 
-std::string overlap_text(const Setting& setting, const Sweep& sweep) {
+std::string overlap_text(const lease::Setting& setting, const Sweep& sweep) {
     const Duration round_trip = sweep.round_trips.slowest;
     // In leaderelection.go, renew() calls release() before Run() cancels the leader's context. A
     // candidate may take the lease as soon as the release is stored.
@@ -219,30 +223,32 @@ std::string overlap_text(const Setting& setting, const Sweep& sweep) {
         return fmt::format(
             "Two holders are possible with ReleaseOnCancel, with any lease: a leader that gives up "
             "works beside the next one until its release is answered{}.",
-            round_trip.ns > 0 ? ", for up to " + harness::span_text(round_trip) : "");
-    if (!has_fixed_deadline(setting) || !can_overlap(setting, sweep.drift, round_trip)) return "";
-    const std::string_view client = system_named(setting.system)->client;
-    if (const std::optional<Ppm> borne = drift_borne(setting, round_trip))
+            round_trip.ns > 0 ? ", for up to " + text::span_text(round_trip) : "");
+    if (!lease::has_fixed_deadline(setting) ||
+        !lease::can_overlap(setting, sweep.drift, round_trip))
+        return "";
+    const std::string_view client = lease::system_named(setting.system)->client;
+    if (const std::optional<Ppm> borne = lease::drift_borne(setting, round_trip))
         return fmt::format(
             "Two holders are possible at a drift of {}: the deadline of {} is fixed, and bears a "
             "drift of {}{}.",
             scenario::text_of(sweep.drift), client, scenario::text_of(*borne),
-            borne->value > 0 ? " with a lease of " + harness::span_text(setting.lease) : "");
-    return fmt::format("Two holders are possible with any lease: {} {}, and bears no drift.",
-                       client,
-                       notices_late(setting, round_trip) ? "stops too late" : "has no deadline");
+            borne->value > 0 ? " with a lease of " + text::span_text(setting.lease) : "");
+    return fmt::format(
+        "Two holders are possible with any lease: {} {}, and bears no drift.", client,
+        lease::notices_late(setting, round_trip) ? "stops too late" : "has no deadline");
 }
 
-std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& advised) {
+std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const lease::Setting& advised) {
     // If the user gave round trips with --rtt, the advised setting already leaves time for the
     // slowest of them, so no warning is needed.
     if (advised.system != systems::kubernetes.name || sweep.round_trips.slowest.ns > 0) return {};
-    const Duration room = room_for_answer(advised, sweep.drift);
-    if (!sweep.now && is_short_of_room(advised, sweep.drift))
+    const Duration room = lease::room_for_answer(advised, sweep.drift);
+    if (!sweep.now && lease::is_short_of_room(advised, sweep.drift))
         return {warning_line(fmt::format(
             "A reply that takes over {} can give two leaders. Give your slowest with --rtt.",
             room_text(room)))};
-    if (!sweep.now || room >= room_for_answer(sweep.now->setting, sweep.drift)) return {};
+    if (!sweep.now || room >= lease::room_for_answer(sweep.now->setting, sweep.drift)) return {};
     return {warning_line(
         "The change adds a risk of two leaders if replies are slow. Give your slowest with --rtt.",
         AnswerLine::Rank::Caveat)};
@@ -251,7 +257,7 @@ std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& ad
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {
     using Rank = AnswerLine::Rank;
     if (sweep.results.empty()) return {};
-    const systems::System* system = system_named(sweep.results.front().setting.system);
+    const systems::System* system = lease::system_named(sweep.results.front().setting.system);
     if (system == nullptr && names_other_system(command))
         return {warning_line(
             "An earlier version made this report, without the limits and deadlines of the real "
@@ -270,12 +276,12 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
                         sweep.now->setting.release_on_cancel ? " with ReleaseOnCancel" : "", why),
             Rank::Essential));
     if (system == nullptr) return notes;
-    if (system == &own_clients) {
+    if (system == &lease::own_clients) {
         add_notes_of_own_clients(sweep, notes);
         return notes;
     }
     add_notes_on_safety(sweep, *system, notes);
-    const std::string library = system == &patroni
+    const std::string library = system == &lease::patroni
                                     ? std::string(system->version)
                                     : fmt::format("({} {})", system->client, system->version);
     notes.push_back(warning_line(fmt::format("{} {}: {} {}", system->title, library,
@@ -288,18 +294,18 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
             "lease twice.",
             Rank::Essential));
     add_notes_on_hangs(sweep, *system, notes);
-    if (const std::string change = sweep.now ? server_change_for(sweep.now->setting) : "";
+    if (const std::string change = sweep.now ? lease::server_change_for(sweep.now->setting) : "";
         !change.empty())
         notes.push_back(warning_line("Your current lease holds only with this: " + change));
     if (const auto* usual = systems::find(system->name);
         usual != nullptr && usual->longest_lease != Duration::max())
         notes.push_back(
             warning_line(fmt::format("By default, {} grants only leases from {} to {}.",
-                                     system->title, harness::span_text(system->shortest_lease),
-                                     harness::span_text(usual->longest_lease)),
+                                     system->title, text::span_text(system->shortest_lease),
+                                     text::span_text(usual->longest_lease)),
                          Rank::Basis));
     add_notes_on_own_times(sweep, *system, notes);
     return notes;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
-bool limits_waits(const Want& want) {
+bool limits_waits(const lease::Want& want) {
     return want.at_least == 0 && (want.metric->unit == "s" || want.metric->unit == "share");
 }
 
@@ -14,7 +14,8 @@ namespace {
 
 /// The sweep will draw other random numbers, and must come to the same verdict. So a wait must stay
 /// below its limit by `room` times the width of its interval.
-bool meets(const Setting& setting, SweepPlan& trial, const std::vector<Want>& wants, double room) {
+bool meets(const lease::Setting& setting, SweepPlan& trial, const std::vector<lease::Want>& wants,
+           double room) {
     if (wants.empty()) return true;
     trial.settings = {setting};
     const auto made = sweep(trial);
@@ -22,25 +23,27 @@ bool meets(const Setting& setting, SweepPlan& trial, const std::vector<Want>& wa
     const Figures& figures = made.value().results.front().figures;
     // Such a lease is shorter than an answer takes.
     if (!works(figures)) return limits_waits(wants.front());
-    return std::ranges::all_of(wants, [&](const Want& want) {
+    return std::ranges::all_of(wants, [&](const lease::Want& want) {
         const Judged judged = judge(want, figures, made.value().observed);
         if (judged.met != Met::Yes || !limits_waits(want)) return judged.met == Met::Yes;
-        const Interval& chance = (figures.*figure_of(*want.metric)).simulation;
+        const lease::Interval& chance = (figures.*figure_of(*want.metric)).simulation;
         return judged.most + room * (chance.high - chance.low) <= want.at_most;
     });
 }
 
 }  // namespace
 
-TargetLimits::TargetLimits(const SweepPlan& plan, const std::vector<Want>& wants) : trial_(plan) {
+TargetLimits::TargetLimits(const SweepPlan& plan, const std::vector<lease::Want>& wants)
+    : trial_(plan) {
     trial_.marked.clear();
     trial_.now.reset();
     trial_.every_renewal = false;
     trial_.budget = {};
-    for (const Want& want : wants) (limits_waits(want) ? of_waits_ : others_).push_back(want);
+    for (const lease::Want& want : wants)
+        (limits_waits(want) ? of_waits_ : others_).push_back(want);
     const auto asks_about = [&wants](std::string_view name) {
         return std::ranges::any_of(
-            wants, [name](const Want& want) { return want.metric->name.starts_with(name); });
+            wants, [name](const lease::Want& want) { return want.metric->name.starts_with(name); });
     };
     // The page lets its reader change these rates, so their random numbers must not move a limit.
     if (!asks_about("without holder")) trial_.world.crashes = {};
@@ -64,7 +67,7 @@ std::size_t TargetLimits::count_too_short(Chain chain) {
 std::size_t TargetLimits::count_quick(Chain chain) {
     // Nobody can tell a crash from a pause, so a takeover outlasts each pause that is survived.
     // This rules out most leases without a simulation.
-    for (const Want& want : of_waits_)
+    for (const lease::Want& want : of_waits_)
         if (want.metric->name.starts_with("crash"))
             chain = {chain.begin(),
                      std::ranges::partition_point(chain, [&want](const SettingResult& one) {
@@ -81,4 +84,4 @@ std::size_t TargetLimits::count_quick(Chain chain) {
     return static_cast<std::size_t>(end - chain.begin());
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -6,15 +6,15 @@
 #include <span>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// True if a long lease misses this target. A short lease misses the others.
-bool limits_waits(const Want& want);
+bool limits_waits(const lease::Want& want);
 
 /// Finds out by simulation which leases meet the targets.
 class TargetLimits {
 public:
-    TargetLimits(const SweepPlan& plan, const std::vector<Want>& wants);
+    TargetLimits(const SweepPlan& plan, const std::vector<lease::Want>& wants);
 
     /// Settings of one shape. Each has longer takeovers than the one before, and survives more.
     using Chain = std::span<const SettingResult>;
@@ -27,8 +27,8 @@ public:
 private:
     SweepPlan trial_;
     SweepPlan calm_trial_;  ///< without stops
-    std::vector<Want> of_waits_;
-    std::vector<Want> others_;
+    std::vector<lease::Want> of_waits_;
+    std::vector<lease::Want> others_;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -16,7 +16,7 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// The price of one TTL. Losses and lost time are those of a month.
@@ -54,23 +54,25 @@ public:
     explicit TtlAdvice(const UnrenewedQuestion& question)
         : question_(question),
           times_(question.jobs, question.pauses),
-          longer_times_(question.jobs, question.pauses, stop_margin),
-          longest_job_s_(in_seconds(question.jobs.longest)),
+          longer_times_(question.jobs, question.pauses, lease::stop_margin),
+          longest_job_s_(lease::in_seconds(question.jobs.longest)),
           jobs_a_month_(question.jobs_a_day
                             ? *question.jobs_a_day * 30
-                            : 2 / in_months(question.jobs.shortest + question.jobs.longest)),
-          holders_(jobs_a_month_ * in_months(question.jobs.shortest + question.jobs.longest) / 2) {}
+                            : 2 / lease::in_months(question.jobs.shortest + question.jobs.longest)),
+          holders_(jobs_a_month_ *
+                   lease::in_months(question.jobs.shortest + question.jobs.longest) / 2) {}
 
     std::vector<AnswerLine> lines() const {
         std::vector<TtlPrice> rows;
         rows.reserve(question_.listed.size() + 4);
-        for (const Duration ttl : question_.listed) rows.push_back(price_of(in_seconds(ttl)));
+        for (const Duration ttl : question_.listed)
+            rows.push_back(price_of(lease::in_seconds(ttl)));
         const std::vector<TtlPrice> searched = search();
         const TtlPrice best = cheapest(searched);
         const std::vector<TtlPrice> rivals = rows.empty() ? searched : rows;
         const TtlPrice rival = cheapest(rivals);
         if (rows.empty()) rows = {price_of(longest_job_s_), best, price_of(2 * best.ttl_s)};
-        if (question_.now) rows.push_back(price_of(in_seconds(*question_.now)));
+        if (question_.now) rows.push_back(price_of(lease::in_seconds(*question_.now)));
         const TtlPrice chosen = question_.now && stays(rows.back(), rivals) ? rows.back() : rival;
         std::vector<AnswerLine> lines = head(chosen);
         if (rival.lost_s < chosen.lost_s * (1 - least_saving) && !is_too_short(rival))
@@ -79,7 +81,7 @@ public:
                                           "expiries come twice as often.",
                                           ttl_text(rival.ttl_s))});
         if (std::string hint = renewal_hint(std::min(best.lost_s, chosen.lost_s)); !hint.empty())
-            lines.push_back({Kind::Plain, std::move(hint), harness::Tone::Warn});
+            lines.push_back({Kind::Plain, std::move(hint), text::Tone::Warn});
         if (question_.prices.crashes_a_month == 0 && question_.listed.empty())
             lines.push_back({Kind::Plain, "Without crashes, no TTL is too long."});
         if ((best.lost_s < chosen.lost_s * 0.8 && !question_.listed.empty()) ||
@@ -87,8 +89,8 @@ public:
             lines.push_back(
                 {Kind::Unlisted,
                  fmt::format("Better, outside your list: {} ({} lost a month). Omit --lease.",
-                             ttl_text(best.ttl_s), cost_text(shown(best.lost_s))),
-                 harness::Tone::Warn});
+                             ttl_text(best.ttl_s), lease::cost_text(shown(best.lost_s))),
+                 text::Tone::Warn});
         for (std::string text : {std::string(), table(std::move(rows), chosen), std::string()})
             lines.push_back({Kind::Verbatim, std::move(text)});
         for (std::string& text : assumptions())
@@ -102,14 +104,15 @@ private:
 
     static double shown(double lost_s) { return std::min(lost_s, whole_month_s); }
     bool is_now(const TtlPrice& row) const {
-        return question_.now && in_seconds(*question_.now) == row.ttl_s;
+        return question_.now && lease::in_seconds(*question_.now) == row.ttl_s;
     }
     bool only_describes() const { return question_.listed.size() == 1 && !question_.now; }
     bool is_too_short(const TtlPrice& row) const { return row.ttl_s < longest_job_s_; }
     /// However cheap a loss is, a job survives the stop that each renewed lease has to survive.
     double least_ttl_s() const {
         if (!question_.prices.allowance) return longest_job_s_;
-        return std::max(longest_job_s_ * stop_margin, longest_job_s_ + in_seconds(election_outage));
+        return std::max(longest_job_s_ * lease::stop_margin,
+                        longest_job_s_ + lease::in_seconds(election_outage));
     }
 
     TtlPrice price_of(double ttl_s) const {
@@ -119,9 +122,9 @@ private:
         price.chance = price.losses / jobs_a_month_;
         if (question_.prices.allowance) {
             // Like the crashes, the rare long pauses are assumed to come during a job.
-            const double rare =
-                std::max(holders_, 1.0) * unseen_losses(times_.fatal_lengths(ttl_s), {unbounded},
-                                                        ttl_s - longest_job_s_, question_.read);
+            const double rare = std::max(holders_, 1.0) *
+                                unseen_losses(times_.fatal_lengths(ttl_s), {lease::unbounded},
+                                              ttl_s - longest_job_s_, question_.read);
             const double longer = longer_times_.chance_beyond(ttl_s) * jobs_a_month_;
             price.unseen = without_dust(std::min(rare + unseen_by_margin(price.losses, longer),
                                                  jobs_a_month_ - price.losses));
@@ -169,14 +172,14 @@ private:
     std::string renewal_hint(double lost_s) const {
         Conditions world;
         world.pauses = question_.pauses;
-        const Setting base = own_client_defaults();
+        const lease::Setting base = lease::own_client_defaults();
         const Expectation expectation(world, base.retry_every);
         std::string hint;
         double to_beat_s = std::min(lost_s / 2, whole_month_s);
-        for (const Duration lease : grid_leases(seconds(7'200))) {
-            if (!is_round(lease) || lease < base.lease) continue;
+        for (const Duration lease : lease::grid_leases(seconds(7'200))) {
+            if (!lease::is_round(lease) || lease < base.lease) continue;
             SettingResult renewed;
-            renewed.setting = with_times(base, lease, {}, usual_renewal(base, lease));
+            renewed.setting = lease::with_times(base, lease, {}, lease::usual_renewal(base, lease));
             renewed.expected = expectation.of(renewed.setting);
             Candidate one = candidate_of(renewed, question_.read, question_.prices.allowance);
             one.losses *= holders_;
@@ -187,7 +190,7 @@ private:
             hint = fmt::format(
                 "Renewals would save most of this time: a renewed lease of {} loses about {} a "
                 "month. If your lock can be renewed, omit --renew and --job.",
-                ttl_text(in_seconds(lease)), cost_text(cost_s));
+                ttl_text(lease::in_seconds(lease)), lease::cost_text(cost_s));
         }
         return hint;
     }
@@ -212,26 +215,26 @@ private:
 
     std::vector<AnswerLine> head(const TtlPrice& chosen) const {
         const double spare_s = chosen.ttl_s - longest_job_s_;
-        return {{Kind::Headline, headline(chosen),
-                 spare_s < 0 ? harness::Tone::Warn : harness::Tone::Good},
-                {Kind::Plain,
-                 (spare_s < 0 ? std::string("Your longest jobs outlast it, even without a pause.")
-                              : fmt::format("Your longest job survives pauses of {} in all.",
-                                            ttl_text(spare_s))) +
-                     " Any TTL needs fencing."},
-                {Kind::Plain,
-                 fmt::format("After a crash, the takeover takes {} on average (at most {}).",
-                             cost_text(chosen.crash_wait), ttl_text(chosen.ttl_s))},
-                {Kind::Plain, fmt::format("Expect {} expiries a month from your inputs.",
-                                          number_text(chosen.losses))},
-                {Kind::Plain, lost_time_text(chosen, question_.prices)}};
+        return {
+            {Kind::Headline, headline(chosen), spare_s < 0 ? text::Tone::Warn : text::Tone::Good},
+            {Kind::Plain,
+             (spare_s < 0 ? std::string("Your longest jobs outlast it, even without a pause.")
+                          : fmt::format("Your longest job survives pauses of {} in all.",
+                                        ttl_text(spare_s))) +
+                 " Any TTL needs fencing."},
+            {Kind::Plain,
+             fmt::format("After a crash, the takeover takes {} on average (at most {}).",
+                         lease::cost_text(chosen.crash_wait), ttl_text(chosen.ttl_s))},
+            {Kind::Plain, fmt::format("Expect {} expiries a month from your inputs.",
+                                      lease::number_text(chosen.losses))},
+            {Kind::Plain, lost_time_text(chosen, question_.prices)}};
     }
 
     std::string table(std::vector<TtlPrice> rows, const TtlPrice& chosen) const {
-        using enum harness::Table::Align;
+        using enum text::Table::Align;
         std::ranges::stable_sort(rows, {}, &TtlPrice::ttl_s);
         rows.erase(std::ranges::unique(rows, {}, &TtlPrice::ttl_s).begin(), rows.end());
-        harness::Table table({Left, Right, Right, Right, Right, Right, Left});
+        text::Table table({Left, Right, Right, Right, Right, Right, Left});
         table.row({{"TTL"},
                    {"takeover"},
                    {"jobs overdue"},
@@ -247,11 +250,11 @@ private:
                                           : is_too_short(row) ? "jobs outlast it"
                                                               : "too little margin";
             table.row({{ttl_text(row.ttl_s)},
-                       {cost_text(row.crash_wait)},
-                       {number_text(row.chance * 100) + "%"},
-                       {number_text(row.losses)},
-                       {number_text(row.unseen)},
-                       {cost_text(shown(row.lost_s))},
+                       {lease::cost_text(row.crash_wait)},
+                       {lease::number_text(row.chance * 100) + "%"},
+                       {lease::number_text(row.losses)},
+                       {lease::number_text(row.unseen)},
+                       {lease::cost_text(shown(row.lost_s))},
                        {is_chosen           ? (is_now(row) ? "<- now, chosen" : "<- chosen")
                         : !is_now(row)      ? objection
                         : objection.empty() ? "<- now"
@@ -265,15 +268,16 @@ private:
     std::vector<std::string> assumptions() const {
         const Prices& prices = question_.prices;
         std::vector<std::string> all{
-            fmt::format("{} jobs a month{}", number_text(jobs_a_month_),
+            fmt::format("{} jobs a month{}", lease::number_text(jobs_a_month_),
                         question_.jobs_a_day
                             ? ""
                             : ", one after the other (--job '24/day x 2m..10m' gives a rate)"),
-            fmt::format(
-                "the holder crashes {} during a job, and an expiry costs {}{}",
-                prices.crashes_stated ? number_text(prices.crashes_a_month) + " times a month"
-                                      : "once a week (--crashes)",
-                cost_text(prices.loss_cost_s), prices.loss_cost_stated ? "" : " (--loss-cost)")};
+            fmt::format("the holder crashes {} during a job, and an expiry costs {}{}",
+                        prices.crashes_stated
+                            ? lease::number_text(prices.crashes_a_month) + " times a month"
+                            : "once a week (--crashes)",
+                        lease::cost_text(prices.loss_cost_s),
+                        prices.loss_cost_stated ? "" : " (--loss-cost)")};
         if (prices.allowance)
             all.emplace_back(
                 "unseen expiries: half of the jobs and pauses are 25% longer, and rare pauses far "
@@ -299,4 +303,4 @@ std::vector<AnswerLine> unrenewed_lines(const UnrenewedQuestion& question) {
     return TtlAdvice(question).lines();
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Asks for the TTL of a lock that is never renewed.
 struct UnrenewedQuestion {
@@ -22,4 +22,4 @@ struct UnrenewedQuestion {
 /// Returns the TTL that loses the least time, its price, and a table of other TTLs.
 std::vector<AnswerLine> unrenewed_lines(const UnrenewedQuestion& question);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

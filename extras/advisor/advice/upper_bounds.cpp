@@ -8,30 +8,30 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// The model gives ZooKeeper's client the longest time to reconnect. With partitions, it also lets
 /// requests hang that a server would refuse, or TCP would repeat.
-bool reconnects_sooner(const Setting& setting) {
+bool reconnects_sooner(const lease::Setting& setting) {
     return setting.system == systems::zookeeper.name &&
-           (waits_for_timeout(setting) || !has_own_deadline(setting));
+           (lease::waits_for_timeout(setting) || !lease::has_own_deadline(setting));
 }
 
 /// The model ends the hold at the holder's deadline. client-go and Patroni start their deadline
 /// only with the next renewal (leaderelection.go, `renew`). Consul's client has none, and its
 /// servers keep a session for two leases.
-bool outlives_pauses(const Setting& setting) {
-    return !has_own_deadline(setting) &&
+bool outlives_pauses(const lease::Setting& setting) {
+    return !lease::has_own_deadline(setting) &&
            (setting.deadline_grace.ns > 0 || setting.expires_late.ns > 0 ||
             reconnects_sooner(setting));
 }
 
 /// The model tries once in each interval. Redisson's LockTask renews through `syncedEval`, which
 /// makes up to four more attempts, 1 to 2 s apart (BaseConfig: retryAttempts, retryDelay).
-bool outlives_outages(const Setting& setting) {
+bool outlives_outages(const lease::Setting& setting) {
     return setting.system == systems::redis.name || reconnects_sooner(setting) ||
-           waits_for_timeout(setting);
+           lease::waits_for_timeout(setting);
 }
 
 bool has_losses_by(const SettingResult& result, bool pauses) {
@@ -46,21 +46,22 @@ double stops_beyond(const Input& input, Duration limit) {
     if (const auto source = assumed_source(input)) {
         if (source->longest <= limit) return 0;
         return source->per_day * 30 *
-               (source->shortest >= limit ? 1
-                                          : in_seconds(source->longest - limit) /
-                                                in_seconds(source->longest - source->shortest));
+               (source->shortest >= limit
+                    ? 1
+                    : lease::in_seconds(source->longest - limit) /
+                          lease::in_seconds(source->longest - source->shortest));
     }
     double count = 0;
-    for (const data::Bucket& bucket : input.lengths)
+    for (const logs::Bucket& bucket : input.lengths)
         if (bucket.above >= limit) count += static_cast<double>(bucket.count);
-    return input.observed.ns > 0 ? count / std::max(in_months(input.observed), 1.0 / 30) : 0;
+    return input.observed.ns > 0 ? count / std::max(lease::in_months(input.observed), 1.0 / 30) : 0;
 }
 
-bool outlives(const Setting& setting, bool pauses) {
+bool outlives(const lease::Setting& setting, bool pauses) {
     return pauses ? outlives_pauses(setting) : outlives_outages(setting);
 }
 
-bool outlives(const Setting& setting, const Input& input) {
+bool outlives(const lease::Setting& setting, const Input& input) {
     return outlives(setting, input.kind() == Input::Kind::Pauses);
 }
 
@@ -97,11 +98,11 @@ std::string upper_bound_text(const Sweep& sweep) {
     const SettingResult* result = found != sweep.results.end() ? &*found : nullptr;
     if (sweep.now && overstates(*sweep.now)) result = &*sweep.now;
     if (result == nullptr) return "";
-    if (waits_for_timeout(result->setting))
+    if (lease::waits_for_timeout(result->setting))
         return fmt::format(
             "Expiries are an upper bound: with --partitions, each failed renewal hangs until {}'s "
             "client times out, also in --outages.",
-            system_named(result->setting.system)->title);
+            lease::system_named(result->setting.system)->title);
     if (reconnects_sooner(result->setting))
         return "Expiries are an upper bound: ZooKeeper's client often reconnects sooner than the "
                "model's.";
@@ -116,14 +117,14 @@ std::string upper_bound_text(const Sweep& sweep) {
 
 bool may_lose_only(const Sweep& sweep, double losses, Duration in) {
     if (!sweep.now || !overstates(*sweep.now)) return false;
-    const Setting& now = sweep.now->setting;
+    const lease::Setting& now = sweep.now->setting;
     // A waiter that polls sees the last renewal late, and the end of the lease, too.
     const Duration certain = now.lease + now.expires_late + now.poll_every * 2;
-    double expected = certain_losses(*sweep.now) * in_months(in);
+    double expected = certain_losses(*sweep.now) * lease::in_months(in);
     for (const Input& input : sweep.inputs)
         if (costs_leases(input) && outlives(now, input))
-            expected += stops_beyond(input, certain) * in_months(in);
+            expected += stops_beyond(input, certain) * lease::in_months(in);
     return losses >= expected - 2 * std::sqrt(expected);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

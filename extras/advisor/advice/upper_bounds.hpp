@@ -5,7 +5,7 @@
 #include <string>
 
 /// Some real clients survive stops that the model counts as losses. Their figure is an upper bound.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// True if the setting has losses, and its real client survives each kind of input better.
 bool is_upper_bound(const SettingResult& result, const Sweep& sweep);
@@ -17,4 +17,4 @@ std::string upper_bound_text(const Sweep& sweep);
 /// expects more. Stops that outlast the lease on the servers cost it with any client.
 bool may_lose_only(const Sweep& sweep, double losses, Duration in);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

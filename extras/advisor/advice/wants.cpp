@@ -16,14 +16,14 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// How much more a missed target weighs than a target that may be met, but is not proven.
 constexpr double surely_missed = 1e6;
 
 /// Returns the factor by which the worst target is missed, or 0 if all targets are met.
-double missed_by(const std::vector<Judged>& judged, const std::vector<Want>& wants) {
+double missed_by(const std::vector<Judged>& judged, const std::vector<lease::Want>& wants) {
     double worst = 0;
     for (std::size_t i = 0; i < judged.size(); ++i) {
         if (judged[i].met == Met::Yes) continue;
@@ -63,7 +63,7 @@ void find_deciding_target(const Sweep& sweep, std::size_t chosen, Answer& out) {
 
 }  // namespace
 
-Figure Figures::* figure_of(const Metric& metric) {
+Figure Figures::* figure_of(const lease::Metric& metric) {
     static const std::map<std::string_view, Figure Figures::*> all{
         {"losses", &Figures::losses},
         {"stood down", &Figures::stood_down},
@@ -84,17 +84,19 @@ Figure Figures::* figure_of(const Metric& metric) {
     return found != all.end() ? found->second : nullptr;
 }
 
-std::string amount_text(const Want& want, double value) {
+std::string amount_text(const lease::Want& want, double value) {
     const std::string_view unit = want.metric->unit;
-    if (want.at_least > 0) return survived_text(value);
+    if (want.at_least > 0) return lease::survived_text(value);
     if (unit == "s") return seconds_text(value);
     if (unit == "share") return fmt::format("{:.3g}%", value * 100);
-    const double period = seconds_of(want.period);
+    const double period = lease::seconds_of(want.period);
     if (period > 0 && unit == "a month")
-        return fmt::format("{} a {}", number_text(value * period / month_s), want.period);
+        return fmt::format("{} a {}", lease::number_text(value * period / lease::month_s),
+                           want.period);
     if (period > 0 && unit == "s a year")
-        return fmt::format("{} s a {}", number_text(value * period / year_s), want.period);
-    return fmt::format("{} {}", number_text(value), unit);
+        return fmt::format("{} s a {}", lease::number_text(value * period / lease::year_s),
+                           want.period);
+    return fmt::format("{} {}", lease::number_text(value), unit);
 }
 
 bool works(const Figures& figures) {
@@ -105,11 +107,11 @@ bool cannot_be_kept(const SettingResult& result) {
     return !works(result.figures) && result.simulated > result.setting.renew_every * 2;
 }
 
-Judged judge(const Want& want, const Figures& figures, Duration observed) {
+Judged judge(const lease::Want& want, const Figures& figures, Duration observed) {
     if (want.at_least > 0) {
         const double survived = want.metric->name == "pause survived"
                                     ? figures.pause_borne_s
-                                    : in_seconds(figures.outage_borne);
+                                    : lease::in_seconds(figures.outage_borne);
         return {want.is_met_by_surviving(survived) ? Met::Yes : Met::No, survived, survived};
     }
     const Figure& figure = figures.*figure_of(*want.metric);
@@ -131,27 +133,28 @@ Judged judge(const Want& want, const Figures& figures, Duration observed) {
     return judged;
 }
 
-Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices) {
+Answer answer(const Sweep& sweep, const std::vector<lease::Want>& wants, const Prices& prices) {
     Answer out;
     out.prices = prices;
     out.prices.loss_cost_stated = prices.loss_cost_stated || prices.loss_cost_s > 0;
-    if (!out.prices.loss_cost_stated) out.prices.loss_cost_s = loss_cost_of(std::nullopt, wants);
+    if (!out.prices.loss_cost_stated)
+        out.prices.loss_cost_s = lease::loss_cost_of(std::nullopt, wants);
     if (!prices.deploys_stated) out.prices.deploys_a_month = 0;
     const Chooser chooser(sweep, wants, out.prices);
     const SettingResult* best = chooser.best_listed();
     // If a short log proves no target, all settings miss it equally. Then the usual choice is
     // closest.
     Prices usual = out.prices;
-    if (!usual.loss_cost_stated) usual.loss_cost_s = default_loss_cost_s;
+    if (!usual.loss_cost_stated) usual.loss_cost_s = lease::default_loss_cost_s;
     const Chooser priced = chooser.at(usual);
-    std::pair nearest{unbounded, unbounded};
+    std::pair nearest{lease::unbounded, lease::unbounded};
     const bool has_no_fit = none_fits(sweep);
     for (std::size_t i = 0; i < sweep.results.size(); ++i) {
         const SettingResult& result = sweep.results[i];
         out.costs.push_back(lost_time(result, sweep, out.prices));
         out.unseen.push_back(chooser.candidate(result).unseen);
         auto& judged = out.judged.emplace_back();
-        for (const Want& want : wants)
+        for (const lease::Want& want : wants)
             judged.push_back(judge(want, result.figures, sweep.observed));
         if (&result == best) out.chosen = i;
         const std::pair distance{missed_by(judged, wants), priced.cost(result)};
@@ -237,19 +240,19 @@ Result<Observed> parse_observed(std::string_view text) {
     const Error no{
         fmt::format(
             "--observed '{}': expected a number of losses and a time; write '3 losses in 90d'",
-            harness::printable(text)),
+            text::printable(text)),
         "", 0, 0};
-    std::string_view rest = data::trimmed(text);
-    const auto number = take_decimal(rest);
-    rest = data::trimmed(rest);
+    std::string_view rest = input::trimmed(text);
+    const auto number = lease::take_decimal(rest);
+    rest = input::trimmed(rest);
     if (!number || *number != std::floor(*number) || *number > 1e9) return no;
     for (const std::string_view word : {"losses", "loss", "expiries", "expiry"})
         if (rest.starts_with(word)) {
-            rest = data::trimmed(rest.substr(word.size()));
+            rest = input::trimmed(rest.substr(word.size()));
             break;
         }
     if (!rest.starts_with("in ")) return no;
-    const auto in = parse_length("--observed", data::trimmed(rest.substr(3)));
+    const auto in = lease::parse_length("--observed", input::trimmed(rest.substr(3)));
     if (!in || in.value().ns <= 0) return no;
     return Observed{static_cast<std::uint64_t>(*number), in.value()};
 }
@@ -268,7 +271,7 @@ double doubt(double value, double high) {
     double many = 1e9;
     for (int i = 0; i < 200; ++i) {
         const double count = std::sqrt((few + 1e-9) * many);
-        (gamma_quantile(count + 1, 0.975) / count > high / value ? few : many) = count;
+        (lease::gamma_quantile(count + 1, 0.975) / count > high / value ? few : many) = count;
     }
     return value / many;
 }
@@ -276,15 +279,16 @@ double doubt(double value, double high) {
 }  // namespace
 
 Checked check_observed(const Observed& observed, const Figures& now) {
-    const double months = static_cast<double>(observed.in.ns) / 1e9 / month_s;
+    const double months = static_cast<double>(observed.in.ns) / 1e9 / lease::month_s;
     const Figure& losses = now.losses;
     Checked checked;
     checked.expected = losses.value * months;
     // Data and simulation leave the rate uncertain. In addition, a count varies by chance.
     const double open =
         doubt(losses.value, losses.data.high) + doubt(losses.value, losses.simulation.high);
-    Interval counts = predicted_counts(open > 0 ? losses.value / open : 0, months * open);
-    if (open <= 0) counts = predicted_counts(checked.expected * 1e6, 1e-6);
+    lease::Interval counts =
+        lease::predicted_counts(open > 0 ? losses.value / open : 0, months * open);
+    if (open <= 0) counts = lease::predicted_counts(checked.expected * 1e6, 1e-6);
     checked.least = counts.low;
     checked.most = counts.high;
     const auto count = static_cast<double>(observed.losses);
@@ -292,4 +296,4 @@ Checked check_observed(const Observed& observed, const Figures& now) {
     return checked;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

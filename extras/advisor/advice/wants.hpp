@@ -11,10 +11,10 @@
 #include <vector>
 
 /// Which settings provably meet the targets ("wants") that a team has for its lease.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Null for an outage or a pause to survive.
-Figure Figures::* figure_of(const Metric& metric);
+Figure Figures::* figure_of(const lease::Metric& metric);
 
 enum class Met {
     Yes,          ///< the figure and both of its intervals are within the bound
@@ -37,10 +37,10 @@ struct Judged {
     /// that the target is met.
     double days = 0;
 };
-Judged judge(const Want& want, const Figures& figures, Duration observed);
+Judged judge(const lease::Want& want, const Figures& figures, Duration observed);
 
 /// Formats a value in the unit of the target: "3.5 s", "0.02%", "6 a year".
-std::string amount_text(const Want& want, double value);
+std::string amount_text(const lease::Want& want, double value);
 
 /// The inputs for computing how many seconds of work are lost per month. Each crash loses the time
 /// until the next holder starts. Each lease expiry loses `loss_cost_s` (--loss-cost).
@@ -79,7 +79,7 @@ struct Answer {
     /// too rare to appear in the user's logs.
     std::vector<double> unseen = {};
 };
-Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);
+Answer answer(const Sweep& sweep, const std::vector<lease::Want>& wants, const Prices& prices);
 
 /// Returns the settings that no other setting beats in both losses and crash takeover p99. The
 /// result has their positions, in ascending order of losses.
@@ -108,4 +108,4 @@ struct Checked {
 };
 Checked check_observed(const Observed& observed, const Figures& now);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

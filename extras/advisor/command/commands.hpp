@@ -7,14 +7,14 @@
 #include <vector>
 
 /// The advice of `lease`, and the commands that prepare its input.
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 
 /// Call this after add_lease().
-void add_advice(CommandLine& line);
-void add_data(CommandLine& line);
-void add_probe(CommandLine& line);
+void add_advice(cli::CommandLine& line);
+void add_data(cli::CommandLine& line);
+void add_probe(cli::CommandLine& line);
 
-ExitCode advise_lease(const LeaseArguments& arguments);
+ExitCode advise_lease(const lease::command::LeaseArguments& arguments);
 
 struct DataArguments {
     std::vector<std::string> files;  ///< "-": standard input
@@ -23,7 +23,7 @@ struct DataArguments {
     std::string unit;
     std::string as;  ///< what the data measures: "pause", "rtt", ...; empty: as the format implies
     bool json = false;
-    std::string decimal;  ///< see data::ReadOptions
+    std::string decimal;  ///< see logs::ReadOptions
     std::string dates;
     std::string pattern = {};
     std::vector<std::string> where = {};
@@ -43,4 +43,4 @@ struct ProbeArguments {
 };
 ExitCode probe(const ProbeArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

@@ -15,12 +15,12 @@
 #include <string>
 #include <unistd.h>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
-using data::Summary;
-using harness::Paint;
-using harness::Tone;
+using logs::Summary;
+using text::Paint;
+using text::Tone;
 
 struct Share {
     std::uint64_t ppm;
@@ -39,20 +39,20 @@ constexpr std::array<Share, 5> shares{{
 std::string short_span(Duration d) {
     std::int64_t step = 1;
     while (d.ns / step >= 1'000) step *= 10;
-    return harness::span_text(Duration{(d.ns + step / 2) / step * step});
+    return text::span_text(Duration{(d.ns + step / 2) / step * step});
 }
 
-const char* noun(data::Measure measure) {
+const char* noun(logs::Measure measure) {
     switch (measure) {
-        case data::Measure::Pause:
+        case logs::Measure::Pause:
             return "pauses";
-        case data::Measure::RoundTrip:
+        case logs::Measure::RoundTrip:
             return "round trips";
-        case data::Measure::DiskSync:
+        case logs::Measure::DiskSync:
             return "disk syncs";
-        case data::Measure::Outage:
+        case logs::Measure::Outage:
             return "outages";
-        case data::Measure::LeadershipLost:
+        case logs::Measure::LeadershipLost:
             return "expired leases";
     }
     return "";
@@ -86,9 +86,9 @@ std::string observed_text(const Summary& summary) {
     while (period != &periods.back() && hundredths_in(period->seconds) < 100) ++period;
     const std::uint64_t hundredths = hundredths_in(period->seconds);
     return fmt::format("in {}: {}.{:02} {}",
-                       observed < lockstep::seconds(60) ? harness::span_text(observed)
-                                                        : harness::long_span_text(observed),
-                       harness::grouped(hundredths / 100), hundredths % 100, period->name);
+                       observed < lockstep::seconds(60) ? text::span_text(observed)
+                                                        : text::long_span_text(observed),
+                       text::grouped(hundredths / 100), hundredths % 100, period->name);
 }
 
 struct Bar {
@@ -97,7 +97,7 @@ struct Bar {
 };
 
 /// Returns the bars of a histogram. The limits are 1 and 3 times each power of ten.
-std::vector<Bar> bars_of(const data::Histogram& tally) {
+std::vector<Bar> bars_of(const logs::Histogram& tally) {
     std::vector<Bar> bars;
     const Duration longest = tally.longest().length;
     std::int64_t decade = 1'000;
@@ -108,7 +108,7 @@ std::vector<Bar> bars_of(const data::Histogram& tally) {
             const std::uint64_t count = tally.longer_than({from}) - tally.longer_than({to}) +
                                         (from == 0 ? tally.count() - tally.longer_than({0}) : 0);
             if (count > 0 || !bars.empty())
-                bars.push_back({fmt::format("up to {}", harness::span_text({to})), count});
+                bars.push_back({fmt::format("up to {}", text::span_text({to})), count});
             from = to;
             if (from >= longest.ns && !bars.empty()) break;
         }
@@ -118,7 +118,7 @@ std::vector<Bar> bars_of(const data::Histogram& tally) {
     return bars;
 }
 
-std::vector<Bar> bars_of(const std::vector<data::Bucket>& buckets) {
+std::vector<Bar> bars_of(const std::vector<logs::Bucket>& buckets) {
     std::vector<Bar> bars;
     for (const auto& bucket : buckets)
         bars.push_back({bucket.up_to == Duration::max()
@@ -147,47 +147,47 @@ std::size_t bar_length(std::uint64_t count) {
 }
 
 std::string histogram_text(const std::vector<Bar>& bars, const Paint& paint) {
-    using Align = harness::Table::Align;
-    harness::Table table({Align::Right, Align::Right, Align::Left});
+    using Align = text::Table::Align;
+    text::Table table({Align::Right, Align::Right, Align::Left});
     for (const Bar& bar : bars)
         table.row({{bar.range, Tone::Faint},
-                   {harness::grouped(bar.count)},
+                   {text::grouped(bar.count)},
                    {std::string(bar_length(bar.count), '#')}});
     return table.text(paint, "    ");
 }
 
-std::string skipped_text(const data::Series& series, const Paint& paint, std::size_t width) {
+std::string skipped_text(const logs::Series& series, const Paint& paint, std::size_t width) {
     std::string out;
     for (const auto& skipped : series.skipped) {
-        const std::string where = fmt::format(
-            "{}:{}", harness::printable(series.files[skipped.file]), skipped.first_line);
+        const std::string where =
+            fmt::format("{}:{}", text::printable(series.files[skipped.file]), skipped.first_line);
         out +=
             "  " +
             (skipped.unreadable ? paint(Tone::Bad, "unreadable") : paint(Tone::Faint, "skipped")) +
             "  " +
-            harness::wrapped(fmt::format("{} {}, first {}", harness::grouped(skipped.lines),
-                                         harness::printable(skipped.why), where),
-                             skipped.unreadable ? 14 : 11, width) +
+            text::wrapped(fmt::format("{} {}, first {}", text::grouped(skipped.lines),
+                                      text::printable(skipped.why), where),
+                          skipped.unreadable ? 14 : 11, width) +
             "\n";
     }
     for (const auto& note : series.notes)
         out += "  " + paint(Tone::Warn, "note") + "     " +
-               harness::wrapped(harness::printable(note), 11, width) + "\n";
+               text::wrapped(text::printable(note), 11, width) + "\n";
     return out;
 }
 
 std::string quantiles_text(const Summary& summary, const Paint& paint) {
-    using Align = harness::Table::Align;
-    std::vector<harness::Table::Cell> names;
-    std::vector<harness::Table::Cell> values;
+    using Align = text::Table::Align;
+    std::vector<text::Table::Cell> names;
+    std::vector<text::Table::Cell> values;
     for (const Share& share : shares) {
         names.push_back({share.name, Tone::Faint});
         const auto value = summary.histogram.quantile(share.ppm);
         values.push_back({value ? short_span(*value) : "-"});
     }
     names.push_back({"longest", Tone::Faint});
-    values.push_back({harness::span_text(summary.histogram.longest().length), Tone::Strong});
-    harness::Table table(std::vector<Align>(names.size(), Align::Right));
+    values.push_back({text::span_text(summary.histogram.longest().length), Tone::Strong});
+    text::Table table(std::vector<Align>(names.size(), Align::Right));
     table.row(std::move(names));
     table.row(std::move(values));
     return table.text(paint, "  ");
@@ -195,17 +195,17 @@ std::string quantiles_text(const Summary& summary, const Paint& paint) {
 
 std::string text_of(const Summary& summary, const Paint& paint, std::size_t width) {
     const auto& series = summary.series;
-    std::string files = harness::printable(series.files.front());
+    std::string files = text::printable(series.files.front());
     if (series.files.size() > 1) files += fmt::format(" and {} more", series.files.size() - 1);
     std::string out = fmt::format("{}  {}  {}\n", paint(Tone::Strong, noun(series.measure)),
                                   series.format, files);
     out += fmt::format(
-        "  {} {}, {}\n", harness::grouped(count_of(summary)), observed_text(summary),
+        "  {} {}, {}\n", text::grouped(count_of(summary)), observed_text(summary),
         series.timed ? "with times, so bursts are known" : "without times, so bursts are unknown");
-    if (summary.histogram.count() > 0 && series.measure != data::Measure::LeadershipLost) {
+    if (summary.histogram.count() > 0 && series.measure != logs::Measure::LeadershipLost) {
         out += quantiles_text(summary, paint);
-        out += fmt::format("  longest at {}\n",
-                           lease::place_of(summary.series, summary.histogram.longest()));
+        out +=
+            fmt::format("  longest at {}\n", place_of(summary.series, summary.histogram.longest()));
         out += histogram_text(bars_of(summary.histogram), paint);
     } else if (!series.buckets.empty()) {
         out += histogram_text(bars_of(series.buckets), paint);
@@ -213,16 +213,16 @@ std::string text_of(const Summary& summary, const Paint& paint, std::size_t widt
     if (series.none_below.ns > 0)
         out += fmt::format(
             "  {}     the log leaves out values shorter than {}, and does not count them\n",
-            paint(Tone::Warn, "note"), harness::span_text(series.none_below));
+            paint(Tone::Warn, "note"), text::span_text(series.none_below));
     return out + skipped_text(series, paint, width);
 }
 
 std::string json_of(const Summary& summary) {
     const auto& series = summary.series;
-    history::JsonObject object;
-    object.text("measure", data::to_string(series.measure)).text("format", series.format);
-    const auto quoted = [](const auto& text) { return history::quoted(harness::printable(text)); };
-    object.raw("files", history::array_of(series.files, quoted)).number("count", count_of(summary));
+    text::JsonObject object;
+    object.text("measure", logs::to_string(series.measure)).text("format", series.format);
+    const auto quoted = [](const auto& text) { return text::quoted(text::printable(text)); };
+    object.raw("files", text::array_of(series.files, quoted)).number("count", count_of(summary));
     object.number("observed_ns", series.observed.ns).raw("timed", series.timed ? "true" : "false");
     object.number("none_below_ns", series.none_below.ns);
     if (summary.histogram.count() > 0) {
@@ -233,11 +233,11 @@ std::string json_of(const Summary& summary) {
         const auto& longest = summary.histogram.longest();
         object.number("longest_ns", longest.length.ns)
             .number("total_ns", summary.histogram.total().ns);
-        object.text("longest_file", harness::printable(series.files[longest.file]));
+        object.text("longest_file", text::printable(series.files[longest.file]));
         object.number("longest_line", std::uint64_t{longest.line});
     }
     const auto bucket_json = [](const auto& bucket) {
-        return history::JsonObject()
+        return text::JsonObject()
             .number("above_ns", bucket.above.ns)
             .raw("up_to_ns",
                  bucket.up_to == Duration::max() ? "null" : std::to_string(bucket.up_to.ns))
@@ -245,30 +245,30 @@ std::string json_of(const Summary& summary) {
             .str();
     };
     const auto skipped_json = [&](const auto& one) {
-        return history::JsonObject()
+        return text::JsonObject()
             .text("why", one.why)
             .number("lines", one.lines)
-            .text("file", harness::printable(series.files[one.file]))
+            .text("file", text::printable(series.files[one.file]))
             .number("first_line", std::uint64_t{one.first_line})
             .raw("unreadable", one.unreadable ? "true" : "false")
             .str();
     };
-    return object.raw("buckets", history::array_of(series.buckets, bucket_json))
-        .raw("skipped", history::array_of(series.skipped, skipped_json))
-        .raw("notes", history::array_of(series.notes, quoted))
+    return object.raw("buckets", text::array_of(series.buckets, bucket_json))
+        .raw("skipped", text::array_of(series.skipped, skipped_json))
+        .raw("notes", text::array_of(series.notes, quoted))
         .str();
 }
 
 /// An export that lacks messages must be made again: no edit of the file brings them back.
 ExitCode exit_code_of(const std::vector<Summary>& summaries) {
     for (const Summary& summary : summaries)
-        for (const data::Skipped& skipped : summary.series.skipped)
-            if (skipped.why == data::journal_left_out) return ExitCode::Undecided;
+        for (const logs::Skipped& skipped : summary.series.skipped)
+            if (skipped.why == logs::journal_left_out) return ExitCode::Undecided;
     return ExitCode::AsExpected;
 }
 
 /// Adds a note for each option that none of the formats takes.
-void note_unused_options(const data::ReadOptions& options, std::vector<Summary>& summaries) {
+void note_unused_options(const logs::ReadOptions& options, std::vector<Summary>& summaries) {
     std::string formats;
     for (const Summary& summary : summaries) formats += summary.series.format + " ";
     for (const auto& [option, value] : {std::pair{"--column", options.column},
@@ -280,7 +280,7 @@ void note_unused_options(const data::ReadOptions& options, std::vector<Summary>&
                 fmt::format("{} has no effect: the format of each input settles this", option));
 }
 
-void show_bytes(StatusLine& line, std::uint64_t read, std::uint64_t size) {
+void show_bytes(text::StatusLine& line, std::uint64_t read, std::uint64_t size) {
     if (!line.due()) return;
     line.show(
         fmt::format("data: {} MB{}", read / 1'000'000,
@@ -302,7 +302,7 @@ bool any_reader_uses(std::string_view formats, std::string_view option) {
 namespace {
 
 ExitCode summarise_files(const DataArguments& arguments) {
-    data::ReadOptions options;
+    logs::ReadOptions options;
     options.format = arguments.format;
     options.column = arguments.column;
     options.unit = arguments.unit;
@@ -311,31 +311,31 @@ ExitCode summarise_files(const DataArguments& arguments) {
     options.pattern = arguments.pattern;
     options.where = arguments.where;
     options.cumulative = arguments.cumulative;
-    if (!arguments.as.empty()) options.as = data::measure_named(arguments.as);
-    StatusLine line;
+    if (!arguments.as.empty()) options.as = logs::measure_named(arguments.as);
+    text::StatusLine line;
     options.progress = [&line](std::uint64_t read, std::uint64_t size) {
         show_bytes(line, read, size);
     };
-    auto summaries = data::summarise(arguments.files, options);
+    auto summaries = logs::summarise(arguments.files, options);
     line.finish();
-    if (!summaries) return bad_input(summaries.error());
+    if (!summaries) return cli::bad_input(summaries.error());
     note_unused_options(options, summaries.value());
     if (arguments.faults) {
         const auto faults = pauses_as_faults(summaries.value());
-        if (!faults) return bad_input(faults.error());
-        const data::Series& series = summaries.value().front().series;
-        fmt::print(stderr, "{}", skipped_text(series, harness::paint_for(STDERR_FILENO), 0));
+        if (!faults) return cli::bad_input(faults.error());
+        const logs::Series& series = summaries.value().front().series;
+        fmt::print(stderr, "{}", skipped_text(series, text::paint_for(STDERR_FILENO), 0));
         fmt::print("{}", faults.value());
         return exit_code_of(summaries.value());
     }
     if (arguments.json) {
         const std::string all =
-            history::array_of(summaries.value(), [](const Summary& one) { return json_of(one); });
-        fmt::print("{}\n", history::JsonObject().raw("series", all).str());
+            text::array_of(summaries.value(), [](const Summary& one) { return json_of(one); });
+        fmt::print("{}\n", text::JsonObject().raw("series", all).str());
         return exit_code_of(summaries.value());
     }
-    const auto paint = harness::paint_for(STDOUT_FILENO);
-    const std::size_t width = harness::width_for(STDOUT_FILENO);
+    const auto paint = text::paint_for(STDOUT_FILENO);
+    const std::size_t width = text::width_for(STDOUT_FILENO);
     bool first = true;
     for (const Summary& summary : summaries.value()) {
         fmt::print("{}{}", first ? "" : "\n", text_of(summary, paint, width));
@@ -355,4 +355,4 @@ ExitCode data(const DataArguments& arguments) {
     }
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

@@ -29,10 +29,10 @@
 #include <unistd.h>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
-void show_share(StatusLine& line, double done) {
+void show_share(text::StatusLine& line, double done) {
     if (!line.due()) return;
     constexpr int width = 24;
     const int filled = static_cast<int>(std::clamp(done, 0.0, 1.0) * width);
@@ -45,26 +45,26 @@ void show_share(StatusLine& line, double done) {
 
 /// The questions that the user asks about a sweep. They are read before the simulation starts.
 struct Asked {
-    lease::Conclusions conclusions;
+    Conclusions conclusions;
     std::optional<double> loss_cost_s;
     bool allowance = true;
-    lease::Input observed_log;  ///< what was read for --observed
+    Input observed_log;  ///< what was read for --observed
 };
 
 /// Returns the options with these questions. The report prints them in the command that reproduces
 /// it.
-std::string asked_text(const LeaseArguments& arguments) {
+std::string asked_text(const lease::command::LeaseArguments& arguments) {
     std::string text;
-    for (const std::string& want : arguments.wants) text += " --want " + harness::shell_word(want);
+    for (const std::string& want : arguments.wants) text += " --want " + text::shell_word(want);
     if (!arguments.loss_cost.empty())
-        text += " --loss-cost " + harness::shell_word(arguments.loss_cost);
+        text += " --loss-cost " + text::shell_word(arguments.loss_cost);
     if (!arguments.observed.empty()) text += " --observed" + shell_words(arguments.observed);
     if (arguments.without_allowance) text += " --without-allowance";
     if (arguments.skip_unreadable) text += " --skip-unreadable";
     return text;
 }
 
-Result<Asked> asked_of(const LeaseArguments& arguments) {
+Result<Asked> asked_of(const lease::command::LeaseArguments& arguments) {
     Asked asked;
     asked.conclusions.asked = asked_text(arguments);
     asked.allowance = !arguments.without_allowance;
@@ -84,11 +84,11 @@ Result<Asked> asked_of(const LeaseArguments& arguments) {
         // Many losses over hours are a rate, and no single incident.
         const bool is_steady =
             observed.value().losses >= 10 && asked.observed_log.observed >= seconds(3 * 3'600);
-        if (!is_steady && lease::covers_an_excerpt(asked.observed_log.observed))
+        if (!is_steady && covers_an_excerpt(asked.observed_log.observed))
             asked.observed_log.notes.push_back(
                 fmt::format("the log covers only {}, which is too short to check the model; give a "
                             "longer one, or a count such as '3 losses in 90d'",
-                            lease::rough_span(asked.observed_log.observed)));
+                            rough_span(asked.observed_log.observed)));
         else
             asked.conclusions.observed = observed.value();
     }
@@ -96,19 +96,19 @@ Result<Asked> asked_of(const LeaseArguments& arguments) {
 }
 
 /// Simulates the sweep, or reads it from files.
-Result<lease::Sweep> swept(const LeaseArguments& arguments, const lease::SweepPlan& plan,
-                           lease::Conclusions& conclusions, bool& interrupted) {
+Result<Sweep> swept(const lease::command::LeaseArguments& arguments, const SweepPlan& plan,
+                    Conclusions& conclusions, bool& interrupted) {
     if (!arguments.from.empty()) return lease_from(arguments.from, conclusions.command);
     conclusions.command = lease_command(arguments);
-    StatusLine line;
-    lease::SweepPlan shown = plan;
+    text::StatusLine line;
+    SweepPlan shown = plan;
     // The first screen does not show the defaults of known systems.
     const std::string outputs = arguments.csv + arguments.json + arguments.html + arguments.plots;
     if (!arguments.verbose && outputs.empty() && plan.shards == 1) shown.marked.clear();
     shown.progress = [&line](double done) { show_share(line, done); };
     const harness::StopSignals signals;
     shown.stop = harness::StopSignals::caught;
-    auto made = lease::sweep(shown);
+    auto made = advisor::sweep(shown);
     line.finish();
     interrupted = harness::StopSignals::caught();
     if (made && plan.searched)
@@ -117,7 +117,7 @@ Result<lease::Sweep> swept(const LeaseArguments& arguments, const lease::SweepPl
     return made;
 }
 
-ExitCode code_of(const lease::Conclusions& conclusions) {
+ExitCode code_of(const Conclusions& conclusions) {
     if (conclusions.checked && !conclusions.checked->consistent) return ExitCode::Undecided;
     if (conclusions.answer.ended_too_early) return ExitCode::Undecided;
     return conclusions.wants.empty() || conclusions.answer.chosen || conclusions.answer.keep_now
@@ -125,21 +125,21 @@ ExitCode code_of(const lease::Conclusions& conclusions) {
                : ExitCode::Undecided;
 }
 
-std::vector<std::string> files_read(const LeaseArguments& arguments, const lease::SweepPlan& plan) {
+std::vector<std::string> files_read(const lease::command::LeaseArguments& arguments,
+                                    const SweepPlan& plan) {
     std::vector<std::string> files = arguments.from;
     for (const std::string& file : words_of_list(arguments.observed)) files.push_back(file);
-    const lease::Conditions& world = plan.world;
-    for (const lease::Source* source :
+    const Conditions& world = plan.world;
+    for (const Source* source :
          {&world.pauses, &world.round_trip, &world.disk, &world.outages, &world.partitions,
           &world.failovers, &world.crashes, &world.deploys})
         files.insert(files.end(), source->series.files.begin(), source->series.files.end());
     return files;
 }
 
-std::vector<lease::AnswerLine> shard_lines(const lease::Sweep& sweep,
-                                           const lease::Conclusions& conclusions) {
-    using Kind = lease::AnswerLine::Kind;
-    std::vector<lease::AnswerLine> lines{
+std::vector<advisor::AnswerLine> shard_lines(const Sweep& sweep, const Conclusions& conclusions) {
+    using Kind = advisor::AnswerLine::Kind;
+    std::vector<advisor::AnswerLine> lines{
         {Kind::Headline,
          fmt::format(
              "Part {}/{}: {} of {} settings. The recommendation needs all parts. Write each "
@@ -147,153 +147,150 @@ std::vector<lease::AnswerLine> shard_lines(const lease::Sweep& sweep,
              sweep.shard + 1, sweep.shards,
              sweep.results.size() + sweep.marked.size() + (sweep.now ? 1 : 0), sweep.total)},
         {Kind::Verbatim, fmt::format("  {} lease --from PART.json...", harness::program_name())}};
-    for (const auto& more :
-         {lease::basis_lines(sweep, conclusions, false), lease::doubt_lines(sweep, {})})
+    for (const auto& more : {basis_lines(sweep, conclusions, false), doubt_lines(sweep, {})})
         lines.insert(lines.end(), more.begin(), more.end());
     return lines;
 }
 
 /// Returns the answer for a terminal. `rows_taken` is the room that other output needs.
-std::string report_text(const lease::Sweep& sweep, const lease::Conclusions& conclusions,
-                        const LeaseSettings& settings, const harness::Printing& how,
+std::string report_text(const Sweep& sweep, const Conclusions& conclusions,
+                        const LeaseSettings& settings, const text::Printing& how,
                         std::size_t rows_taken) {
-    using lease::AnswerLine;
-    auto lines = sweep.shards > 1 ? shard_lines(sweep, conclusions)
-                                  : lease::answer_lines(sweep, conclusions);
+    using advisor::AnswerLine;
+    auto lines =
+        sweep.shards > 1 ? shard_lines(sweep, conclusions) : answer_lines(sweep, conclusions);
     const bool whole_text = how.verbose && !settings.text.empty();
     if (!whole_text && !settings.brief.empty()) {
         lines.push_back({AnswerLine::Kind::Verbatim, "", {}, false, AnswerLine::Rank::Spacing});
         lines.insert(lines.end(), settings.brief.begin(), settings.brief.end());
     }
     if (!how.verbose)
-        return lease::screen_text(
-            lines, how, lease::screen_rows - std::min(rows_taken, lease::screen_rows / 2));
-    return lease::lines_text(lines, how.paint, how.width) + (whole_text ? "\n" : "") +
-           settings.text + "\n" + lease_tables(sweep, conclusions, how.paint);
+        return screen_text(lines, how, screen_rows - std::min(rows_taken, screen_rows / 2));
+    return lines_text(lines, how.paint, how.width) + (whole_text ? "\n" : "") + settings.text +
+           "\n" + lease_tables(sweep, conclusions, how.paint);
 }
 
 std::string notes_text(const std::vector<std::string>& notes) {
     std::string text;
     for (const std::string& note : notes)
-        text += "lease: " + harness::wrapped(note, 7, lease::screen_columns) + "\n";
+        text += "lease: " + text::wrapped(note, 7, screen_columns) + "\n";
     return text;
 }
 
 /// Prints the answer, and then the options that had no effect.
-void print(const LeaseArguments& arguments, const lease::SweepPlan& plan, const lease::Sweep& sweep,
-           const lease::Conclusions& conclusions, const LeaseSettings& settings) {
+void print(const lease::command::LeaseArguments& arguments, const SweepPlan& plan,
+           const Sweep& sweep, const Conclusions& conclusions, const LeaseSettings& settings) {
     const std::string notes = notes_text(unused_options(arguments, plan, sweep, conclusions));
     const auto rows = static_cast<std::size_t>(std::ranges::count(notes, '\n'));
     // CSV has no place for the answer, so a question about it is answered on standard error.
     const bool asked = !conclusions.asked.empty() || !arguments.emit.empty() || arguments.verbose;
     const bool on_error = arguments.csv == "-" && asked;
-    if (!to_standard_output(arguments) || on_error) {
+    if (!lease::command::to_standard_output(arguments) || on_error) {
         const auto how =
-            harness::printing_for(on_error ? STDERR_FILENO : STDOUT_FILENO, arguments.verbose);
+            text::printing_for(on_error ? STDERR_FILENO : STDOUT_FILENO, arguments.verbose);
         fmt::print(on_error ? stderr : stdout, "{}",
                    report_text(sweep, conclusions, settings, how, rows));
     }
     std::fflush(stdout);
     fmt::print(stderr, "{}", notes);
-    if ((sweep.shards > 1 || (arguments.csv == "-" && !asked)) && lease::withholds_advice(sweep))
-        fmt::print(stderr, "lease: {}\n", lease::unreadable_text(sweep));
+    if ((sweep.shards > 1 || (arguments.csv == "-" && !asked)) && withholds_advice(sweep))
+        fmt::print(stderr, "lease: {}\n", unreadable_text(sweep));
 }
 
 /// Adds the parts of the account that come from the questions, not from the simulation.
-void complete_account(lease::Sweep& sweep, const LeaseArguments& arguments, Asked& asked) {
+void complete_account(Sweep& sweep, const lease::command::LeaseArguments& arguments, Asked& asked) {
     if (sweep.skip_unreadable && !arguments.skip_unreadable)
         asked.conclusions.asked += " --skip-unreadable";
     sweep.skip_unreadable = sweep.skip_unreadable || arguments.skip_unreadable;
-    lease::Input& log = asked.observed_log;
-    log.name = name_of(lease::Input::Kind::LostLeases);
-    std::erase_if(sweep.inputs,
-                  [&](const lease::Input& input) { return input.kind() == log.kind(); });
+    Input& log = asked.observed_log;
+    log.name = name_of(Input::Kind::LostLeases);
+    std::erase_if(sweep.inputs, [&](const Input& input) { return input.kind() == log.kind(); });
     if (!log.skipped.empty() || !log.notes.empty()) sweep.inputs.push_back(log);
 }
 
 /// Computes the answers to the user's questions from the sweep.
-std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
-    lease::Conclusions& conclusions = asked.conclusions;
+std::optional<Error> answer(Sweep& sweep, Asked& asked) {
+    Conclusions& conclusions = asked.conclusions;
     if (conclusions.observed && !sweep.now)
         return Error{
             "--observed: add --now with the setting under which you counted these expiries", "", 0,
             0};
     if (conclusions.observed) {
-        lease::Checked checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
+        Checked checked = check_observed(*conclusions.observed, sweep.now->figures);
         if (const auto seen = static_cast<double>(conclusions.observed->losses);
             seen < checked.least)
-            checked.consistent = lease::may_lose_only(sweep, seen, conclusions.observed->in);
+            checked.consistent = may_lose_only(sweep, seen, conclusions.observed->in);
         conclusions.checked = checked;
     }
-    lease::Prices prices = lease::prices_for(sweep, asked.loss_cost_s);
+    Prices prices = prices_for(sweep, asked.loss_cost_s);
     prices.allowance = asked.allowance;
-    conclusions.answer = lease::answer(sweep, conclusions.wants, prices);
-    if (!lease::has_trouble(sweep, conclusions.wants) || lease::withholds_advice(sweep)) {
+    conclusions.answer = advisor::answer(sweep, conclusions.wants, prices);
+    if (!has_trouble(sweep, conclusions.wants) || withholds_advice(sweep)) {
         conclusions.answer.chosen.reset();
         conclusions.answer.keep_now = false;
     }
     return std::nullopt;
 }
 
-ExitCode advise(const LeaseArguments& arguments) {
+ExitCode advise(const lease::command::LeaseArguments& arguments) {
     auto read = asked_of(arguments);
-    if (!read) return bad_input(read.error());
+    if (!read) return cli::bad_input(read.error());
     Asked& asked = read.value();
-    lease::Conclusions& conclusions = asked.conclusions;
-    lease::SweepPlan plan;
+    Conclusions& conclusions = asked.conclusions;
+    SweepPlan plan;
     if (arguments.from.empty()) {
         auto made = lease_plan(arguments, conclusions.wants);
-        if (!made) return bad_input(made.error());
+        if (!made) return cli::bad_input(made.error());
         plan = std::move(made).value();
         if (conclusions.observed && !plan.now)
-            return bad_input(
+            return cli::bad_input(
                 {"--observed: add --now with the setting under which you counted these expiries",
                  "", 0, 0});
     }
-    if (const auto error = check_lease_files(arguments, files_read(arguments, plan)))
-        return bad_input(*error);
+    if (const auto error =
+            lease::command::check_lease_files(arguments, files_read(arguments, plan)))
+        return cli::bad_input(*error);
     bool interrupted = false;
     auto made = swept(arguments, plan, conclusions, interrupted);
-    if (!made) return bad_input(made.error());
+    if (!made) return cli::bad_input(made.error());
     if (interrupted) {
         fmt::print(stderr, "lease: interrupted; nothing was written\n");
         return ExitCode::Undecided;
     }
-    lease::Sweep& sweep = made.value();
+    Sweep& sweep = made.value();
     complete_account(sweep, arguments, asked);
     const bool part = sweep.shards > 1;
     LeaseSettings settings{"", true};
     if (!part) {
-        if (const auto error = answer(sweep, asked)) return bad_input(*error);
+        if (const auto error = answer(sweep, asked)) return cli::bad_input(*error);
         conclusions.levers = levers_for(arguments, arguments.from.empty() ? &plan.world : nullptr,
                                         sweep, conclusions);
         settings.brief = plain_settings(sweep, conclusions);
     }
     if (!part && !arguments.emit.empty()) {
         auto emitted = lease_emit(arguments.emit, sweep, conclusions);
-        if (!emitted) return bad_input(emitted.error());
+        if (!emitted) return cli::bad_input(emitted.error());
         settings = std::move(emitted).value();
         conclusions.emitted = settings.text;
     }
-    const LeaseContents contents{[&] { return lease::sweep_csv(sweep); },
-                                 [&] { return lease::sweep_json(sweep, conclusions); },
-                                 [&] { return lease::sweep_page(sweep, conclusions); },
-                                 [&] { return lease::plots(sweep, conclusions); }};
-    const bool whole = write_lease_files(arguments, contents);
+    const lease::command::LeaseContents contents{
+        [&] { return sweep_csv(sweep); }, [&] { return sweep_json(sweep, conclusions); },
+        [&] { return sweep_page(sweep, conclusions); }, [&] { return plots(sweep, conclusions); }};
+    const bool whole = lease::command::write_lease_files(arguments, contents);
     print(arguments, plan, sweep, conclusions, settings);
     if (!whole) return ExitCode::Undecided;
     if (part) return ExitCode::AsExpected;
     const bool has_no_candidate =
-        lease::none_fits(sweep) ||
-        std::ranges::none_of(sweep.results, lease::is_granted, &lease::SettingResult::setting);
-    if (lease::withholds_advice(sweep) || (has_no_candidate && !conclusions.answer.keep_now))
+        none_fits(sweep) ||
+        std::ranges::none_of(sweep.results, lease::is_granted, &SettingResult::setting);
+    if (withholds_advice(sweep) || (has_no_candidate && !conclusions.answer.keep_now))
         return ExitCode::Undecided;
     return settings.found ? code_of(conclusions) : ExitCode::Undecided;
 }
 
 }  // namespace
 
-ExitCode advise_lease(const LeaseArguments& arguments) {
+ExitCode advise_lease(const lease::command::LeaseArguments& arguments) {
     try {
         return is_unrenewed(arguments) ? advise_unrenewed(arguments) : advise(arguments);
     } catch (const std::bad_alloc&) {
@@ -305,4 +302,4 @@ ExitCode advise_lease(const LeaseArguments& arguments) {
     }
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

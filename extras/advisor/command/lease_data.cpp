@@ -21,13 +21,13 @@
 
 /// Reads the events that the simulation of a lease needs. The user gives files, or rates with
 /// lengths.
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
 /// Files, with the details that the files do not contain: "stops.csv column pause unit ms in 7d".
 struct Said {
     std::vector<std::string> files;
-    data::ReadOptions options;
+    logs::ReadOptions options;
     Duration observed{};
 };
 
@@ -63,20 +63,20 @@ std::optional<Error> parse_said(const std::string& option, std::string text, Sai
         if (word == " cumulative ") said.options.cumulative = value;
         if (word == " cumulative " && value != "yes" && value != "no")
             return Error{fmt::format("{}: found '{}'; write cumulative yes or cumulative no",
-                                     option, harness::printable(value)),
+                                     option, text::printable(value)),
                          "", 0, 0};
         if ((word == " decimal " && value != "point" && value != "comma") ||
             (word == " dates " && value != "dmy" && value != "mdy"))
             return Error{
                 fmt::format(
                     "{}: found '{}'; write decimal point, decimal comma, dates dmy or dates mdy",
-                    option, harness::printable(value)),
+                    option, text::printable(value)),
                 "", 0, 0};
         if (word == " unit ") {
-            if (!data::unit_named(value))
+            if (!logs::unit_named(value))
                 return Error{
                     fmt::format("{}: '{}' is not a unit of time; write ns, us, ms, s, m or h",
-                                option, harness::printable(value)),
+                                option, text::printable(value)),
                     "", 0, 0};
             said.options.unit = value;
             said.options.unit_is_shared = false;
@@ -100,17 +100,18 @@ bool means_none(const std::string& word) {
 }
 
 bool is_assumption(const std::string& word) {
-    return means_none(word) || lease::looks_like_rate(word);
+    return means_none(word) || looks_like_rate(word);
 }
 
-bool has_several_file_inputs(const LeaseArguments& arguments) {
+bool has_several_file_inputs(const lease::command::LeaseArguments& arguments) {
     const auto names_files = [&](std::string LeaseArguments::* input) {
         return !std::ranges::all_of(words_of_list(arguments.*input), is_assumption);
     };
-    const auto inputs = {&LeaseArguments::pauses,     &LeaseArguments::rtt,
-                         &LeaseArguments::disk,       &LeaseArguments::outages,
-                         &LeaseArguments::partitions, &LeaseArguments::failovers,
-                         &LeaseArguments::crashes,    &LeaseArguments::deploys};
+    const auto inputs = {
+        &lease::command::LeaseArguments::pauses,     &lease::command::LeaseArguments::rtt,
+        &lease::command::LeaseArguments::disk,       &lease::command::LeaseArguments::outages,
+        &lease::command::LeaseArguments::partitions, &lease::command::LeaseArguments::failovers,
+        &lease::command::LeaseArguments::crashes,    &lease::command::LeaseArguments::deploys};
     return std::ranges::count_if(inputs, names_files) > 1;
 }
 
@@ -125,32 +126,32 @@ std::string list_text(const std::vector<std::string>& words) {
 Error with_advice(Error error, const std::string& option) {
     if (error.message.find("--unit") != std::string::npos ||
         error.message.find("--column") != std::string::npos)
-        error.message += fmt::format(
-            "; for this file alone, write {} {}", option,
-            harness::shell_word(harness::printable(error.file) + " column NAME unit ms"));
+        error.message +=
+            fmt::format("; for this file alone, write {} {}", option,
+                        text::shell_word(text::printable(error.file) + " column NAME unit ms"));
     return error;
 }
 
 /// Picks the series of this measure. Says so if that leaves out a whole file.
-LeaseSource sources_in(std::vector<data::Series> all, data::Measure measure) {
+LeaseSource sources_in(std::vector<logs::Series> all, logs::Measure measure) {
     LeaseSource made;
-    data::Series& series = made.source.series;
-    const auto wanted = std::ranges::find(all, measure, &data::Series::measure);
+    logs::Series& series = made.source.series;
+    const auto wanted = std::ranges::find(all, measure, &logs::Series::measure);
     series = std::move(*wanted);
     all.erase(wanted);
-    for (data::Series& other : all) {
+    for (logs::Series& other : all) {
         for (const std::string& file : other.files)
             if (std::ranges::count(series.files, file) == 0)
                 series.notes.push_back(fmt::format("{} is not used: it contains '{}', not '{}'",
-                                                   file, data::to_string(other.measure),
-                                                   data::to_string(measure)));
-        if (other.measure != data::Measure::LeadershipLost && other.format != "ping" &&
+                                                   file, logs::to_string(other.measure),
+                                                   logs::to_string(measure)));
+        if (other.measure != logs::Measure::LeadershipLost && other.format != "ping" &&
             other.format != "prometheus" && other.format != "lockstep-probe" &&
             std::ranges::count(series.files, other.files.front()) > 0)
             series.notes.push_back(
                 fmt::format("the log also has values of '{}', which are not used here",
-                            data::to_string(other.measure)));
-        if (other.format != "ping" || other.measure != data::Measure::Outage) continue;
+                            logs::to_string(other.measure)));
+        if (other.format != "ping" || other.measure != logs::Measure::Outage) continue;
         other.observed = std::max(other.observed, series.observed);
         other.skipped.clear();  // the round trips have the same account
         other.notes.clear();
@@ -161,26 +162,26 @@ LeaseSource sources_in(std::vector<data::Series> all, data::Measure measure) {
 
 /// Returns the data of the given measure. If the format does not say what was measured, assumes
 /// what the option needs.
-Result<LeaseSource> read_files(const std::string& option, Said& said, data::Measure measure) {
+Result<LeaseSource> read_files(const std::string& option, Said& said, logs::Measure measure) {
     for (std::size_t i = 0; i < said.files.size(); ++i)
         for (std::size_t j = 0; j < i; ++j)
-            if (same_file(said.files[i], said.files[j]))
+            if (cli::same_file(said.files[i], said.files[j]))
                 return Error{fmt::format("{}: this file is given twice; leave one out", option),
                              said.files[i], 0, 0};
     said.options.expected = measure;
-    auto read = data::read_series(said.files, said.options);
+    auto read = logs::read_series(said.files, said.options);
     if (!read) return with_advice(read.error(), option);
-    const auto wanted = [&](const data::Series& s) { return s.measure == measure; };
+    const auto wanted = [&](const logs::Series& s) { return s.measure == measure; };
     if (std::ranges::none_of(read.value(), wanted)) {
         const std::string& format = read.value().front().format;
-        if (format == "ping" && measure == data::Measure::Outage)
+        if (format == "ping" && measure == logs::Measure::Outage)
             return Error{
                 option +
                     ": every ping was answered, so there are no outages; give this file to --rtt",
                 said.files.front(), 0, 0};
         return Error{fmt::format("{}: expected '{}'; this file ({}) contains '{}'", option,
-                                 data::to_string(measure), format,
-                                 data::to_string(read.value().front().measure)),
+                                 logs::to_string(measure), format,
+                                 logs::to_string(read.value().front().measure)),
                      said.files.front(), 0, 0};
     }
     if (std::ranges::count_if(read.value(), wanted) != 1)
@@ -194,7 +195,8 @@ Result<LeaseSource> read_files(const std::string& option, Said& said, data::Meas
 }
 
 Result<LeaseSource> logged_source(const std::string& option, const std::vector<std::string>& words,
-                                  data::Measure measure, const LeaseArguments& arguments) {
+                                  logs::Measure measure,
+                                  const lease::command::LeaseArguments& arguments) {
     Said said;
     said.options = {arguments.format,  arguments.column, arguments.unit, {}, {},
                     arguments.decimal, arguments.dates};
@@ -208,13 +210,13 @@ Result<LeaseSource> logged_source(const std::string& option, const std::vector<s
     const Duration observed = said.observed;
     auto read = read_files(option, said, measure);
     if (!read) return read;
-    lease::Source& source = read.value().source;
+    Source& source = read.value().source;
     source.said = read.value().unanswered.said = list_text(words);
     if (!source.from_series()) source.series.timed = false;  // a quiet log has nothing to replay
     if (observed.ns == 0 && !source.logged())
         return Error{fmt::format("{}: this log has no event, and does not say how long it covers; "
                                  "write '{} in 90d'",
-                                 option, harness::printable(source.said)),
+                                 option, text::printable(source.said)),
                      "", 0, 0};
     if (observed.ns == 0) return read;
     // Without times, the length of a ping log is only an estimate.
@@ -222,8 +224,8 @@ Result<LeaseSource> logged_source(const std::string& option, const std::vector<s
     if (source.series.observed.ns > 0 && !estimated)
         return Error{
             fmt::format("{}: the file itself says how long it covers, {}; leave out ' in {}'",
-                        option, harness::long_span_text(source.series.observed),
-                        harness::span_text(observed)),
+                        option, text::long_span_text(source.series.observed),
+                        text::span_text(observed)),
             source.series.files.front(), 0, 0};
     source.series.observed = read.value().unanswered.series.observed = observed;
     return read;
@@ -232,22 +234,22 @@ Result<LeaseSource> logged_source(const std::string& option, const std::vector<s
 }  // namespace
 
 std::vector<std::string> words_of_list(const std::string& list) {
-    return words_in(list, {&LeaseArguments::list_separator, 1});
+    return words_in(list, {&lease::command::LeaseArguments::list_separator, 1});
 }
 
 std::string shell_words(const std::string& list) {
     std::string text;
-    for (const std::string& word : words_of_list(list)) text += " " + harness::shell_word(word);
+    for (const std::string& word : words_of_list(list)) text += " " + text::shell_word(word);
     return text;
 }
 
 Result<LeaseSource> lease_source(const std::string& option, const std::string& text,
-                                 data::Measure measure, Duration otherwise,
-                                 const LeaseArguments& arguments) {
-    const bool has_rate = measure == data::Measure::Pause || measure == data::Measure::Outage;
+                                 logs::Measure measure, Duration otherwise,
+                                 const lease::command::LeaseArguments& arguments) {
+    const bool has_rate = measure == logs::Measure::Pause || measure == logs::Measure::Outage;
     const auto words = words_of_list(text);
     std::vector<std::string> files;
-    std::vector<lease::Source> rates;
+    std::vector<Source> rates;
     for (std::string word : words) {
         if (!is_assumption(word)) {
             files.push_back(word);
@@ -255,14 +257,15 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
         }
         if (means_none(word)) word = has_rate ? "0/month" : "0s";
         if (words.size() > 1 && !has_rate)
-            return error_of(option +
-                            ": lengths apply to every request, so they do not add up; give either "
-                            "files, or one range such as 1ms..5ms");
+            return cli::error_of(
+                option +
+                ": lengths apply to every request, so they do not add up; give either "
+                "files, or one range such as 1ms..5ms");
         if (words.size() > 1 && word.find('/') == std::string::npos)
-            return error_of(fmt::format(
+            return cli::error_of(fmt::format(
                 "{}: found '{}'; expected a file, or one rate in quotes: '2/month x 5s..90s'",
-                option, harness::printable(word)));
-        auto rate = lease::parse_rate(option, word, otherwise);
+                option, text::printable(word)));
+        auto rate = parse_rate(option, word, otherwise);
         if (!rate) return rate.error();
         rate.value().said = word;
         rates.push_back(std::move(rate).value());
@@ -270,8 +273,8 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     auto made = files.empty() ? Result<LeaseSource>(LeaseSource{})
                               : logged_source(option, files, measure, arguments);
     if (!made) return made;
-    lease::Source& source = made.value().source;
-    for (lease::Source& rate : rates) {
+    Source& source = made.value().source;
+    for (Source& rate : rates) {
         if (files.empty() && !source.happens())
             source = std::move(rate);
         else if (rate.happens())
@@ -280,30 +283,30 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     return made;
 }
 
-std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered) {
+std::optional<Error> add_unanswered(Conditions& world, Source unanswered) {
     std::string what = "unanswered pings";
-    lease::Source slow;
-    world.slowest_answer = lease::longest_of(world.round_trip);
-    slow.series = lease::take_slow_answers(world.round_trip.series);
+    Source slow;
+    world.slowest_answer = longest_of(world.round_trip);
+    slow.series = take_slow_answers(world.round_trip.series);
     if (slow.from_series()) {
         what = unanswered.from_series() ? "unanswered pings and answers slower than 1 s"
                                         : "answers slower than 1 s";
-        std::vector<data::Point>& points = slow.series.points;
+        std::vector<logs::Point>& points = slow.series.points;
         std::ranges::copy(unanswered.series.points, std::back_inserter(points));
-        std::ranges::stable_sort(points, {}, &data::Point::at);
+        std::ranges::stable_sort(points, {}, &logs::Point::at);
         slow.series.observed = std::max(slow.series.observed, unanswered.series.observed);
         unanswered.series = std::move(slow.series);
     }
     if (!unanswered.from_series()) return std::nullopt;
     auto& notes = world.round_trip.series.notes;
-    const Duration longest = lease::longest_of(unanswered);
-    const auto is_as_long = [longest](const lease::Source* part) {
-        return part->happens() && lease::longest_of(*part) >= longest;
+    const Duration longest = longest_of(unanswered);
+    const auto is_as_long = [longest](const Source* part) {
+        return part->happens() && longest_of(*part) >= longest;
     };
-    const std::pair<lease::Source*, const char*> places[] = {{&world.outages, "outages"},
-                                                             {&world.partitions, "partitions"}};
+    const std::pair<Source*, const char*> places[] = {{&world.outages, "outages"},
+                                                      {&world.partitions, "partitions"}};
     for (const auto& [source, name] : places) {
-        if (std::ranges::none_of(lease::parts_of(*source), is_as_long)) continue;
+        if (std::ranges::none_of(parts_of(*source), is_as_long)) continue;
         notes.push_back(fmt::format("the {1} are not added, because --{0} has {0} at least as long",
                                     name, what));
         return std::nullopt;
@@ -318,17 +321,17 @@ std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unan
         fmt::format(
             "--rtt: the log has no answer for {}, which is longer than all of --outages and "
             "--partitions; add this outage to one of them, or leave one of them out",
-            harness::span_text(longest)),
+            text::span_text(longest)),
         unanswered.series.files.front(), 0, 0};
 }
 
-Result<lease::Observed> lease_observed(const std::string& text, lease::Input& log) {
+Result<Observed> lease_observed(const std::string& text, Input& log) {
     Said files{words_of_list(text), {}, {}};
-    auto said = lease::parse_observed(list_text(files.files));
+    auto said = parse_observed(list_text(files.files));
     if (said || ::access(files.files.front().c_str(), R_OK) != 0) return said;
-    const auto read = read_files("--observed", files, data::Measure::LeadershipLost);
+    const auto read = read_files("--observed", files, logs::Measure::LeadershipLost);
     if (!read) return read.error();
-    const data::Series& series = read.value().source.series;
+    const logs::Series& series = read.value().source.series;
     if (series.observed.ns <= 0)
         return Error{
             "--observed: this log does not say how long it covers; write the number "
@@ -336,10 +339,10 @@ Result<lease::Observed> lease_observed(const std::string& text, lease::Input& lo
             files.files.front(), 0, 0};
     log.said = list_text(files.files);
     log.about =
-        fmt::format("{} in {}", series.points.size(), harness::long_span_text(series.observed));
+        fmt::format("{} in {}", series.points.size(), text::long_span_text(series.observed));
     log.observed = series.observed;
-    lease::add_account(log, series);
-    return lease::Observed{series.points.size(), series.observed};
+    add_account(log, series);
+    return Observed{series.points.size(), series.observed};
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

@@ -13,23 +13,23 @@
 
 #include <algorithm>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
-using lease::AnswerLine;
+using advisor::AnswerLine;
 
 LeaseSettings only_a_sentence(const std::string& sentence, bool found) {
     return {sentence + "\n", found, {{AnswerLine::Kind::Plain, sentence}}};
 }
 
 /// True if a lease outside a list of several would save more than half, without more losses.
-bool is_far_from_best(const lease::SettingResult& recommended, const lease::Sweep& sweep,
-                      const lease::Conclusions& conclusions) {
-    const lease::SettingResult* better = lease::better_unlisted(sweep, conclusions);
+bool is_far_from_best(const SettingResult& recommended, const Sweep& sweep,
+                      const Conclusions& conclusions) {
+    const SettingResult* better = better_unlisted(sweep, conclusions);
     if (better == nullptr || sweep.results.size() == 1 ||
         better->figures.losses.value > recommended.figures.losses.value)
         return false;
-    const lease::Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
+    const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
     return 2 * chooser.cost(*better) < chooser.cost(recommended);
 }
 
@@ -53,7 +53,7 @@ std::vector<AnswerLine> brief_settings(const std::string& system, const lease::E
     lines.push_back({Kind::Verbatim, text.substr(0, first_end)});
     if (first_end + 2 < text.size()) {
         const std::string flags = text.substr(first_end + 2, text.size() - first_end - 3);
-        const bool fits = flags.size() <= lease::screen_columns;
+        const bool fits = flags.size() <= screen_columns;
         lines.push_back({Kind::Verbatim, flags, {}, false, fits ? Rank::Detail : Rank::Verbose});
     }
     for (const std::string& note : emitted.notes) {
@@ -82,9 +82,9 @@ bool was_simulated(const lease::Setting& emitted, const lease::Setting& swept) {
 
 }  // namespace
 
-Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& sweep,
-                                 const lease::Conclusions& conclusions) {
-    const lease::SettingResult* recommended = lease::recommended_setting(sweep, conclusions);
+Result<LeaseSettings> lease_emit(const std::string& system, const Sweep& sweep,
+                                 const Conclusions& conclusions) {
+    const SettingResult* recommended = recommended_setting(sweep, conclusions);
     if (recommended == nullptr)
         return only_a_sentence(
             fmt::format("Nothing is recommended, so there are no settings for {}.", system), false);
@@ -92,10 +92,9 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
     const auto emitted = lease::emit(system, setting, sweep.round_trips.slowest, sweep.drift);
     if (conclusions.answer.keep_now && setting.system == system &&
         !(emitted && was_simulated(emitted.value().setting, setting) &&
-          lease::support_of(sweep, conclusions).is_full()))
+          support_of(sweep, conclusions).is_full()))
         return only_a_sentence(fmt::format("Keep your current settings for {}.", system), true);
-    if (const std::string why = lease::why_not_emitted(*recommended, sweep, conclusions);
-        !why.empty())
+    if (const std::string why = why_not_emitted(*recommended, sweep, conclusions); !why.empty())
         return only_a_sentence(
             fmt::format("No settings for {}, because {}. To insist, give {}{}.", system, why,
                         options_for(setting), sweep.now ? " without --now" : ""),
@@ -104,7 +103,7 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
         return only_a_sentence(
             fmt::format("No settings for {}, because a lease outside your list is much better. "
                         "Leave out --lease, or insist with --lease {}s.",
-                        system, lease::length_text(setting.lease)),
+                        system, length_text(setting.lease)),
             false);
     if (!emitted) return emitted.error();
     if (!was_simulated(emitted.value().setting, setting))
@@ -112,13 +111,12 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
             fmt::format(
                 "--emit {}: {} would be rounded to {}, which was not simulated; simulate again "
                 "with --emit {}",
-                system, lease::setting_text(setting), lease::setting_text(emitted.value().setting),
-                system),
+                system, setting_text(setting), setting_text(emitted.value().setting), system),
             "", 0, 0};
     // A stored report may be for another client, whose deadline is safe with the same times.
     if (const lease::Setting& real = emitted.value().setting;
         setting.system != system &&
-        (!lease::fits_inputs(real, sweep) ||
+        (!fits_inputs(real, sweep) ||
          lease::can_overlap(real, sweep.drift, sweep.round_trips.slowest)))
         return only_a_sentence(
             fmt::format("No settings for {0}, because its client can have two holders with these "
@@ -134,15 +132,14 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
         "The figures are not those of this system's client. Simulate again with --emit {}.",
         system);
     out.text += "# " + warning + "\n";
-    out.brief.push_back({AnswerLine::Kind::Plain, warning, harness::Tone::Warn});
+    out.brief.push_back({AnswerLine::Kind::Plain, warning, text::Tone::Warn});
     return out;
 }
 
-std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
-                                       const lease::Conclusions& conclusions) {
-    const lease::SettingResult* recommended = lease::recommended_setting(sweep, conclusions);
+std::vector<AnswerLine> plain_settings(const Sweep& sweep, const Conclusions& conclusions) {
+    const SettingResult* recommended = recommended_setting(sweep, conclusions);
     if (recommended == nullptr || conclusions.answer.keep_now ||
-        !lease::why_not_emitted(*recommended, sweep, conclusions).empty())
+        !why_not_emitted(*recommended, sweep, conclusions).empty())
         return {};
     const lease::Setting& s = recommended->setting;
     const bool is_own = lease::is_of_own_clients(s);
@@ -152,7 +149,7 @@ std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
     };
     if ((is_own || s.system.empty()) && sweep.now && sweep.now->setting.deadline.ns > 0 &&
         used_share(sweep.now->setting) < 0.9 * used_share(s))
-        return {lease::warning_line(
+        return {warning_line(
             "These times are for Lockstep's clients. For Kubernetes or Patroni, add --preset.")};
     std::string text;
     if (s.system.empty())
@@ -162,17 +159,16 @@ std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
     else if (std::ranges::count(lease::emit_names(), s.system) > 0)
         text = fmt::format("--emit {} prints the settings to paste.", s.system);
     else if (s.system == lease::patroni.name)
-        text = fmt::format("ttl: {}, retry_timeout: {}, loop_wait: {}", lease::length_text(s.lease),
-                           lease::length_text(s.deadline), lease::length_text(s.renew_every));
+        text = fmt::format("ttl: {}, retry_timeout: {}, loop_wait: {}", length_text(s.lease),
+                           length_text(s.deadline), length_text(s.renew_every));
     else
         return {};
     if (s.system == lease::patroni.name)
         return {{AnswerLine::Kind::Plain, text, {}, false, AnswerLine::Rank::Essential, "set"}};
     // One next step is enough.
-    if (!lease::knows_outages(sweep, conclusions.wants) ||
-        lease::better_unlisted(sweep, conclusions) != nullptr)
+    if (!knows_outages(sweep, conclusions.wants) || better_unlisted(sweep, conclusions) != nullptr)
         return {};
     return {{AnswerLine::Kind::Plain, text, {}, false, AnswerLine::Rank::Basis, "next"}};
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

@@ -21,7 +21,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
 /// Returns the renewal of `base`, in proportion to another lease.
@@ -53,7 +53,7 @@ Result<lease::Setting> parse_now(const std::string& text, const lease::Setting& 
     const Error no{
         fmt::format(
             "--now '{}': write a lease or lease/deadline/renewal, such as 15s or 15s/10s/2s",
-            harness::printable(text)),
+            text::printable(text)),
         "", 0, 0};
     std::vector<Duration> lengths;
     std::string rest = text + "/";
@@ -67,7 +67,7 @@ Result<lease::Setting> parse_now(const std::string& text, const lease::Setting& 
         if (setting) return setting;
         return Error{fmt::format("--now '{}': {}; write lease/deadline/renewal if your other times "
                                  "are not those of the preset",
-                                 harness::printable(text), setting.error().message),
+                                 text::printable(text), setting.error().message),
                      "", 0, 0};
     }
     if (lengths.size() != 3) return no;
@@ -77,15 +77,15 @@ Result<lease::Setting> parse_now(const std::string& text, const lease::Setting& 
     if (why.empty()) return setting;
     if (base.system != lease::patroni.name && lease::why_refused(lease::patroni, setting).empty())
         why += "; for Patroni's ttl/retry_timeout/loop_wait, add --preset patroni";
-    return Error{fmt::format("--now '{}': {}", harness::printable(text), why), "", 0, 0};
+    return Error{fmt::format("--now '{}': {}", text::printable(text), why), "", 0, 0};
 }
 
 /// Refuses an assumption of which the simulation would use only one half, or nothing.
-std::optional<Error> refuse_half_used(const std::string& option, const lease::Source& source) {
-    if (source.said.empty() || !lease::looks_like_rate(source.said)) return std::nullopt;
+std::optional<Error> refuse_half_used(const std::string& option, const Source& source) {
+    if (source.said.empty() || !looks_like_rate(source.said)) return std::nullopt;
     const auto refused = [&](const char* why, const char* example) {
         return Error{fmt::format("{}: '{}' {}; write it like '{}'", option,
-                                 harness::printable(source.said), why, example),
+                                 text::printable(source.said), why, example),
                      "", 0, 0};
     };
     const bool has_rate = source.said.find('/') != std::string::npos;
@@ -102,17 +102,17 @@ std::optional<Error> refuse_half_used(const std::string& option, const lease::So
 }
 
 /// Gives each rate of failovers that has no lengths those of a simulated cluster.
-void simulate_lengths(lease::Source& failovers, std::uint64_t seed) {
-    for (lease::Source& part : failovers.added) simulate_lengths(part, seed);
+void simulate_lengths(Source& failovers, std::uint64_t seed) {
+    for (Source& part : failovers.added) simulate_lengths(part, seed);
     if (failovers.per_day <= 0 || failovers.said.find('x') != std::string::npos) return;
-    failovers.series = lease::measure_failovers(seed, 100);
+    failovers.series = measure_failovers(seed, 100);
     failovers.series.observed = {std::llround(static_cast<double>(failovers.series.points.size()) /
                                               failovers.per_day * 86'400e9)};
     failovers.rate_assumed = true;
 }
 
 /// Without --preset, starts from the settings of the system that --emit names.
-Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
+Result<lease::Setting> base_setting(const lease::command::LeaseArguments& arguments) {
     const std::string& name = arguments.preset.empty() ? arguments.emit : arguments.preset;
     const lease::Preset* known = lease::preset(name);
     if (known == nullptr && !name.empty())
@@ -128,7 +128,7 @@ Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
 }
 
 /// Sets the renewal and the deadline, as far as the user has not.
-void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) {
+void complete_choices(const lease::command::LeaseArguments& arguments, lease::Choices& choices) {
     using Kind = lease::Choice::Kind;
     const lease::Setting& base = choices.base;
     const bool searches = arguments.lease.empty();
@@ -164,8 +164,8 @@ void keep_safety_of_now(const lease::Setting& now, lease::Choices& choices) {
         choices.deadline = scaled(std::max(now.deadline, now.lease * 2 / 3), now);
 }
 
-std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choices& choices,
-                                   lease::SweepPlan& plan) {
+std::optional<Error> read_settings(const lease::command::LeaseArguments& arguments,
+                                   lease::Choices& choices, SweepPlan& plan) {
     auto base = base_setting(arguments);
     if (!base) return base.error();
     const auto in_this_world = [&plan](const lease::Setting& setting) {
@@ -193,7 +193,7 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
         *choice = read.value();
         if (choice->is_range()) plan.axes.emplace_back(option + 2);
     }
-    choices.slowest_answer = lease::round_trips_of(plan.world).slowest;
+    choices.slowest_answer = round_trips_of(plan.world).slowest;
     choices.least_room = lease::usual_room();
     choices.drift = plan.world.drift;
     if (plan.now) keep_safety_of_now(*plan.now, choices);
@@ -208,7 +208,7 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
     if (choices.lease.kind != Kind::Fixed && !choices.lease.is_range() &&
         choices.lease.kind != Kind::Unset)
         return Error{fmt::format("--lease: '{}' refers to itself; write 15s or 2s..120s",
-                                 harness::printable(lease)),
+                                 text::printable(lease)),
                      "", 0, 0};
     if (choices.lease.is_range()) plan.axes.insert(plan.axes.begin(), "lease");
     plan.room_is_given =
@@ -223,7 +223,7 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
 }
 
 std::optional<Error> add_searched(lease::Choices choices, const std::vector<lease::Want>& wants,
-                                  lease::SweepPlan& plan) {
+                                  SweepPlan& plan) {
     const lease::Preset* emitted = lease::preset(choices.emit);
     if (emitted != nullptr && emitted->setting.system != choices.base.system) {
         choices.base =
@@ -231,7 +231,7 @@ std::optional<Error> add_searched(lease::Choices choices, const std::vector<leas
         if (choices.round_renew) choices.renew = scaled_renewal(choices.base);
         if (choices.round_deadline) choices.deadline = {};
     }
-    auto settings = lease::searched_settings(choices, plan, wants);
+    auto settings = searched_settings(choices, plan, wants);
     if (!settings) return settings.error();
     plan.settings = std::move(settings).value();
     if (!plan.settings.empty()) return std::nullopt;
@@ -250,13 +250,14 @@ std::optional<Error> add_searched(lease::Choices choices, const std::vector<leas
 }
 
 /// Adds the settings that the user listed, and those that a search would find in their place.
-std::optional<Error> add_listed(const LeaseArguments& arguments, const lease::Choices& choices,
-                                const std::vector<lease::Want>& wants, lease::SweepPlan& plan) {
+std::optional<Error> add_listed(const lease::command::LeaseArguments& arguments,
+                                const lease::Choices& choices,
+                                const std::vector<lease::Want>& wants, SweepPlan& plan) {
     auto settings = lease::settings_of(choices);
     if (!settings) return settings.error();
-    LeaseArguments without_list = arguments;
+    lease::command::LeaseArguments without_list = arguments;
     without_list.lease.clear();
-    lease::SweepPlan search = plan;
+    SweepPlan search = plan;
     search.axes.clear();
     search.marked.clear();
     lease::Choices open;
@@ -268,13 +269,13 @@ std::optional<Error> add_listed(const LeaseArguments& arguments, const lease::Ch
     return std::nullopt;
 }
 
-bool states_crashes(const LeaseArguments& arguments) {
-    return arguments.crashes != LeaseArguments().crashes ||
+bool states_crashes(const lease::command::LeaseArguments& arguments) {
+    return arguments.crashes != lease::command::LeaseArguments().crashes ||
            std::ranges::count(arguments.given, "--crashes") > 0;
 }
 
 /// Removes the settings whose chosen deadline is too late on the slow clock.
-std::optional<Error> remove_unsafe_with_drift(lease::SweepPlan& plan) {
+std::optional<Error> remove_unsafe_with_drift(SweepPlan& plan) {
     for (auto* settings : {&plan.settings, &plan.unlisted})
         std::erase_if(*settings, [&plan](const lease::Setting& setting) {
             return !lease::has_fixed_deadline(setting) &&
@@ -283,7 +284,7 @@ std::optional<Error> remove_unsafe_with_drift(lease::SweepPlan& plan) {
     if (!plan.settings.empty()) return std::nullopt;
     std::vector<std::string_view> causes;
     if (plan.world.drift.value > 0) causes.emplace_back("this --drift");
-    if (lease::round_trips_of(plan.world).slowest.ns > 0) causes.emplace_back("this --rtt");
+    if (round_trips_of(plan.world).slowest.ns > 0) causes.emplace_back("this --rtt");
     if (causes.empty()) causes.emplace_back("these times");
     return Error{
         fmt::format("no setting is possible: with {}, a cut-off holder can work beside the "
@@ -293,7 +294,7 @@ std::optional<Error> remove_unsafe_with_drift(lease::SweepPlan& plan) {
 }
 
 /// Finds out which part of the sweep to simulate. Works like --shard of `explore`.
-std::optional<Error> read_shard(const LeaseArguments& arguments, lease::SweepPlan& plan) {
+std::optional<Error> read_shard(const lease::command::LeaseArguments& arguments, SweepPlan& plan) {
     const auto found = harness::find_shard(
         arguments.shard, [](const char* name) -> const char* { return std::getenv(name); });
     if (!found) return found.error();
@@ -313,35 +314,34 @@ std::optional<Error> read_shard(const LeaseArguments& arguments, lease::SweepPla
 
 }  // namespace
 
-std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::Conditions& world) {
-    using data::Measure;
+std::optional<Error> read_lease_sources(const lease::command::LeaseArguments& arguments,
+                                        Conditions& world) {
+    using logs::Measure;
     struct Wanted {
         const char* option;
         const std::string& text;
         Measure measure;
         Duration otherwise;
-        lease::Source& source;
+        Source& source;
     };
     const std::string deploys = arguments.deploys.empty() ? "2/day" : arguments.deploys;
     const Wanted all[] = {
         {"--pauses", arguments.pauses, Measure::Pause, {}, world.pauses},
         {"--rtt", arguments.rtt, Measure::RoundTrip, {}, world.round_trip},
         {"--disk", arguments.disk, Measure::DiskSync, {}, world.disk},
-        {"--outages", arguments.outages, Measure::Outage, lease::usual_outage, world.outages},
-        {"--partitions", arguments.partitions, Measure::Outage, lease::usual_outage,
-         world.partitions},
-        {"--failovers", arguments.failovers, Measure::Outage, lease::usual_failover,
-         world.failovers},
-        {"--crashes", arguments.crashes, Measure::Outage, lease::usual_outage, world.crashes},
-        {"--deploys", deploys, Measure::Outage, lease::usual_outage, world.deploys},
+        {"--outages", arguments.outages, Measure::Outage, usual_outage, world.outages},
+        {"--partitions", arguments.partitions, Measure::Outage, usual_outage, world.partitions},
+        {"--failovers", arguments.failovers, Measure::Outage, usual_failover, world.failovers},
+        {"--crashes", arguments.crashes, Measure::Outage, usual_outage, world.crashes},
+        {"--deploys", deploys, Measure::Outage, usual_outage, world.deploys},
     };
-    lease::Source unanswered;
+    Source unanswered;
     for (const Wanted& wanted : all) {
         auto source =
             lease_source(wanted.option, wanted.text, wanted.measure, wanted.otherwise, arguments);
         if (!source) return source.error();
         wanted.source = std::move(source.value().source);
-        for (const lease::Source* part : lease::parts_of(wanted.source))
+        for (const Source* part : parts_of(wanted.source))
             if (auto error = refuse_half_used(wanted.option, *part)) return error;
         if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
     }
@@ -350,43 +350,42 @@ std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::
     return std::nullopt;
 }
 
-Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
-                                    const std::vector<lease::Want>& wants) {
-    lease::Conditions world;
+Result<SweepPlan> lease_plan(const lease::command::LeaseArguments& arguments,
+                             const std::vector<lease::Want>& wants) {
+    Conditions world;
     if (const auto error = read_lease_sources(arguments, world)) return *error;
     return lease_plan(arguments, wants, std::move(world));
 }
 
-Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
-                                    const std::vector<lease::Want>& wants,
-                                    lease::Conditions world) {
-    lease::SweepPlan plan;
+Result<SweepPlan> lease_plan(const lease::command::LeaseArguments& arguments,
+                             const std::vector<lease::Want>& wants, Conditions world) {
+    SweepPlan plan;
     plan.world = std::move(world);
     const auto needs_failovers = [](const lease::Want& want) {
-        return lease::figure_of(*want.metric) == &lease::Figures::failover_adds;
+        return figure_of(*want.metric) == &Figures::failover_adds;
     };
     if (arguments.failovers.empty() && std::ranges::any_of(wants, needs_failovers)) {
-        lease::Source& failovers = plan.world.failovers;
-        failovers.shortest = failovers.longest = lease::usual_failover;
-        failovers.said = sim::to_string(lease::usual_failover);
+        Source& failovers = plan.world.failovers;
+        failovers.shortest = failovers.longest = usual_failover;
+        failovers.said = sim::to_string(usual_failover);
     }
     for (const lease::Want& want : wants)
-        if (lease::figure_of(*want.metric) == &lease::Figures::release_p50 ||
-            lease::figure_of(*want.metric) == &lease::Figures::release_p99)
+        if (figure_of(*want.metric) == &Figures::release_p50 ||
+            figure_of(*want.metric) == &Figures::release_p99)
             plan.release_limit_s = std::max(plan.release_limit_s, want.at_most);
-    const auto drift = parse_drift("--drift", arguments.drift);
+    const auto drift = cli::parse_drift("--drift", arguments.drift);
     if (!drift) return drift.error();
     plan.world.drift = drift.value();
     lease::Choices choices;
     if (const auto error = read_settings(arguments, choices, plan)) return *error;
-    plan.span = lease::default_span(plan.world);
+    plan.span = default_span(plan.world);
     if (!arguments.span.empty()) {
         const auto span = lease::parse_length("--span", arguments.span);
         if (!span) return span.error();
         plan.span = span.value();
     }
     if (!arguments.budget.empty()) {
-        const auto budget = parse_wall_time("--budget", arguments.budget);
+        const auto budget = cli::parse_wall_time("--budget", arguments.budget);
         if (!budget) return budget.error();
         plan.budget = budget.value();
     }
@@ -401,43 +400,43 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
     plan.deploys_by_default = arguments.deploys.empty();
     if (const auto error = remove_unsafe_with_drift(plan)) return *error;
     if (const auto error = read_shard(arguments, plan)) return *error;
-    plan.jobs = jobs_of(arguments.jobs);
+    plan.jobs = cli::jobs_of(arguments.jobs);
     return plan;
 }
 
-std::string lease_command(const LeaseArguments& arguments) {
-    static const LeaseArguments otherwise;
+std::string lease_command(const lease::command::LeaseArguments& arguments) {
+    static const lease::command::LeaseArguments otherwise;
     const std::pair<const char*, std::string LeaseArguments::*> texts[] = {
-        {"--pauses", &LeaseArguments::pauses},
-        {"--rtt", &LeaseArguments::rtt},
-        {"--disk", &LeaseArguments::disk},
-        {"--outages", &LeaseArguments::outages},
-        {"--partitions", &LeaseArguments::partitions},
-        {"--failovers", &LeaseArguments::failovers},
-        {"--crashes", &LeaseArguments::crashes},
-        {"--deploys", &LeaseArguments::deploys},
-        {"--format", &LeaseArguments::format},
-        {"--column", &LeaseArguments::column},
-        {"--unit", &LeaseArguments::unit},
-        {"--decimal", &LeaseArguments::decimal},
-        {"--dates", &LeaseArguments::dates},
-        {"--cumulative", &LeaseArguments::cumulative},
-        {"--pattern", &LeaseArguments::pattern},
-        {"--preset", &LeaseArguments::preset},
-        {"--emit", &LeaseArguments::emit},
-        {"--lease", &LeaseArguments::lease},
-        {"--renew", &LeaseArguments::renew},
-        {"--deadline", &LeaseArguments::deadline},
-        {"--lock-delay", &LeaseArguments::lock_delay},
-        {"--drift", &LeaseArguments::drift},
-        {"--span", &LeaseArguments::span},
-        {"--budget", &LeaseArguments::budget},
-        {"--now", &LeaseArguments::now},
+        {"--pauses", &lease::command::LeaseArguments::pauses},
+        {"--rtt", &lease::command::LeaseArguments::rtt},
+        {"--disk", &lease::command::LeaseArguments::disk},
+        {"--outages", &lease::command::LeaseArguments::outages},
+        {"--partitions", &lease::command::LeaseArguments::partitions},
+        {"--failovers", &lease::command::LeaseArguments::failovers},
+        {"--crashes", &lease::command::LeaseArguments::crashes},
+        {"--deploys", &lease::command::LeaseArguments::deploys},
+        {"--format", &lease::command::LeaseArguments::format},
+        {"--column", &lease::command::LeaseArguments::column},
+        {"--unit", &lease::command::LeaseArguments::unit},
+        {"--decimal", &lease::command::LeaseArguments::decimal},
+        {"--dates", &lease::command::LeaseArguments::dates},
+        {"--cumulative", &lease::command::LeaseArguments::cumulative},
+        {"--pattern", &lease::command::LeaseArguments::pattern},
+        {"--preset", &lease::command::LeaseArguments::preset},
+        {"--emit", &lease::command::LeaseArguments::emit},
+        {"--lease", &lease::command::LeaseArguments::lease},
+        {"--renew", &lease::command::LeaseArguments::renew},
+        {"--deadline", &lease::command::LeaseArguments::deadline},
+        {"--lock-delay", &lease::command::LeaseArguments::lock_delay},
+        {"--drift", &lease::command::LeaseArguments::drift},
+        {"--span", &lease::command::LeaseArguments::span},
+        {"--budget", &lease::command::LeaseArguments::budget},
+        {"--now", &lease::command::LeaseArguments::now},
     };
     std::string text = harness::program_name() + " lease";
     for (const auto& [option, member] : texts)
         if (arguments.*member != otherwise.*member ||
-            (member == &LeaseArguments::crashes && states_crashes(arguments)))
+            (member == &lease::command::LeaseArguments::crashes && states_crashes(arguments)))
             text += fmt::format(" {}{}", option, shell_words(arguments.*member));
     for (const std::string& condition : arguments.where)
         text += " --where" + shell_words(condition);
@@ -448,18 +447,18 @@ std::string lease_command(const LeaseArguments& arguments) {
     return text + fmt::format(" --seed {}", arguments.seed);
 }
 
-Result<lease::Sweep> lease_from(const std::vector<std::string>& files, std::string& command) {
-    std::vector<lease::Sweep> parts;
+Result<Sweep> lease_from(const std::vector<std::string>& files, std::string& command) {
+    std::vector<Sweep> parts;
     for (const std::string& file : files) {
-        const auto text = read_file("--from", file);
+        const auto text = cli::read_file("--from", file);
         if (!text) return text.error();
-        auto sweep = lease::read_sweep(file, text.value(), command);
+        auto sweep = read_sweep(file, text.value(), command);
         if (!sweep) return sweep.error();
         parts.push_back(std::move(sweep).value());
     }
-    auto whole = lease::merge(std::move(parts));
+    auto whole = merge(std::move(parts));
     if (!whole) return Error{"--from: " + whole.error().message, "", 0, 0};
     return whole;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

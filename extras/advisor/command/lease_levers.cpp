@@ -12,12 +12,12 @@
 #include <functional>
 #include <optional>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
 struct Question {
-    LeaseArguments arguments;
-    lease::Conditions world;
+    lease::command::LeaseArguments arguments;
+    Conditions world;
 };
 
 struct Lever {
@@ -27,9 +27,9 @@ struct Lever {
 };
 
 /// Returns suggestions that the user can apply by changing only the configuration.
-std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
+std::vector<Lever> levers_of_settings(const lease::command::LeaseArguments& arguments,
                                       const std::vector<lease::Want>& wants,
-                                      const lease::Setting& closest, const lease::Sweep& sweep) {
+                                      const lease::Setting& closest, const Sweep& sweep) {
     const Duration round_trip = sweep.round_trips.slowest;
     std::vector<Lever> levers;
     if (closest.lock_delay.ns > 0)
@@ -38,12 +38,12 @@ std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
              fmt::format("without the lock delay of {}, the next holder starts as soon "
                          "as the lease has expired, while the old one may still "
                          "write. Only fencing stops those writes",
-                         harness::span_text(closest.lock_delay)),
+                         text::span_text(closest.lock_delay)),
              [](Question& q) { q.arguments.lock_delay = "0s"; }});
     const auto counts_deploys = [](const lease::Want& want) {
-        const auto figure = lease::figure_of(*want.metric);
-        return figure == &lease::Figures::release_p50 || figure == &lease::Figures::release_p99 ||
-               figure == &lease::Figures::without_holder;
+        const auto figure = figure_of(*want.metric);
+        return figure == &Figures::release_p50 || figure == &Figures::release_p99 ||
+               figure == &Figures::without_holder;
     };
     if (!lease::releases_at_exit(closest) && round_trip <= lease::slowest_harmless_release &&
         std::ranges::any_of(wants, counts_deploys))
@@ -102,7 +102,7 @@ std::vector<Lever> levers_of_system(const lease::RoundTrips& round_trips,
     if (closest.lease == system->shortest_lease)
         risk +=
             fmt::format(", because {} grants no lease below {}{}{}", system->title,
-                        harness::span_text(closest.lease),
+                        text::span_text(closest.lease),
                         system->server_defaults.empty() ? "" : " with ", system->server_defaults);
     levers.push_back({"with --preset " + preset, risk, [preset](Question& q) {
                           q.arguments.preset = preset;
@@ -114,7 +114,7 @@ std::vector<Lever> levers_of_system(const lease::RoundTrips& round_trips,
 
 class LeverSearch {
 public:
-    LeverSearch(const lease::Sweep& sweep, const lease::Conclusions& conclusions)
+    LeverSearch(const Sweep& sweep, const Conclusions& conclusions)
         : conclusions_(conclusions),
           sweep_(sweep),
           wants_(conclusions.wants),
@@ -139,15 +139,15 @@ public:
             const double sign = wants_[w].at_least > 0 ? -1 : 1;
             const auto value = [&](std::size_t i) { return answer_.judged[i][w].value; };
             for (std::size_t i = 0; i < sweep_.results.size(); ++i)
-                if (lease::qualifies(sweep_.results[i], sweep_, others) &&
+                if (qualifies(sweep_.results[i], sweep_, others) &&
                     (!best || sign * value(i) < sign * value(*best)))
                     best = i;
             if (best)
                 found.push_back(fmt::format(
                     "without '{}', {} meets the rest. The risk: that figure is then {}. {}",
-                    wants_[w].text, lease::setting_text(sweep_.results[*best].setting),
-                    lease::amount_text(wants_[w], value(*best)),
-                    lease::caveats_text(sweep_.results[*best], sweep_, conclusions_)));
+                    wants_[w].text, setting_text(sweep_.results[*best].setting),
+                    amount_text(wants_[w], value(*best)),
+                    caveats_text(sweep_.results[*best], sweep_, conclusions_)));
         }
     }
 
@@ -157,38 +157,36 @@ private:
     void try_one(const Lever& lever, const Question& question) {
         const auto plan = lease_plan(question.arguments, wants_, question.world);
         if (!plan) return;
-        const auto made = lease::sweep(plan.value());
+        const auto made = advisor::sweep(plan.value());
         if (!made) return;
-        const auto chosen = lease::answer(made.value(), wants_, answer_.prices).chosen;
+        const auto chosen = advisor::answer(made.value(), wants_, answer_.prices).chosen;
         if (!chosen) return;
-        const lease::SettingResult& result = made.value().results[*chosen];
+        const SettingResult& result = made.value().results[*chosen];
         found.push_back(fmt::format("{}, {} meets all targets. The risk: {}. {}", lever.change,
-                                    lease::setting_text(result.setting), lever.risk,
-                                    lease::caveats_text(result, made.value(), conclusions_)));
+                                    setting_text(result.setting), lever.risk,
+                                    caveats_text(result, made.value(), conclusions_)));
     }
 
-    const lease::Conclusions& conclusions_;
-    const lease::Sweep& sweep_;
+    const Conclusions& conclusions_;
+    const Sweep& sweep_;
     const std::vector<lease::Want>& wants_;
-    const lease::Answer& answer_;
+    const Answer& answer_;
 };
 
 /// True if no setting meets the targets, so that the report should suggest other changes. False if
 /// the report already tells the user what to do, such as to collect a longer log.
-bool needs_lever(const lease::Sweep& sweep, const lease::Conclusions& conclusions) {
-    const lease::Answer& answer = conclusions.answer;
-    if (answer.chosen || answer.keep_now || !lease::has_trouble(sweep, conclusions.wants))
-        return false;
-    return lease::better_unlisted(sweep, conclusions) == nullptr &&
-           std::ranges::count(answer.judged.at(answer.nearest), lease::Met::No,
-                              &lease::Judged::met) > 0;
+bool needs_lever(const Sweep& sweep, const Conclusions& conclusions) {
+    const Answer& answer = conclusions.answer;
+    if (answer.chosen || answer.keep_now || !has_trouble(sweep, conclusions.wants)) return false;
+    return better_unlisted(sweep, conclusions) == nullptr &&
+           std::ranges::count(answer.judged.at(answer.nearest), Met::No, &Judged::met) > 0;
 }
 
 }  // namespace
 
-std::vector<std::string> levers_for(const LeaseArguments& arguments, const lease::Conditions* world,
-                                    const lease::Sweep& sweep,
-                                    const lease::Conclusions& conclusions) {
+std::vector<std::string> levers_for(const lease::command::LeaseArguments& arguments,
+                                    const Conditions* world, const Sweep& sweep,
+                                    const Conclusions& conclusions) {
     if (!needs_lever(sweep, conclusions)) return {};
     const lease::Setting& closest = sweep.results[conclusions.answer.nearest].setting;
     LeverSearch search(sweep, conclusions);
@@ -215,4 +213,4 @@ std::vector<std::string> levers_for(const LeaseArguments& arguments, const lease
     return search.found;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

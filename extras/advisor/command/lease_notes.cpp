@@ -11,7 +11,7 @@
 #include <initializer_list>
 #include <string_view>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
 using OptionNames = std::initializer_list<std::string_view>;
@@ -28,13 +28,14 @@ bool is_about(Duration a, Duration b) {
 
 class UnusedOptions {
 public:
-    explicit UnusedOptions(const LeaseArguments& arguments) : arguments_(arguments) {}
+    explicit UnusedOptions(const lease::command::LeaseArguments& arguments)
+        : arguments_(arguments) {}
 
     std::vector<std::string> take() { return std::move(notes_); }
 
-    void check_reading(const lease::Conditions& world) {
+    void check_reading(const Conditions& world) {
         std::string formats;
-        for (const lease::Source* source :
+        for (const Source* source :
              {&world.pauses, &world.round_trip, &world.disk, &world.outages, &world.partitions,
               &world.failovers, &world.crashes, &world.deploys})
             if (!source->series.files.empty()) formats += source->series.format + " ";
@@ -50,7 +51,7 @@ public:
                 no_effect({option}, "the format of each input settles this");
     }
 
-    void check_settings(const lease::SweepPlan& plan) {
+    void check_settings(const SweepPlan& plan) {
         const lease::Preset* preset = lease::preset(arguments_.preset);
         const lease::Preset* emitted = lease::preset(arguments_.emit);
         if (preset != nullptr && emitted != nullptr &&
@@ -74,8 +75,8 @@ public:
                 return setting.lock_delay != plan.now->lock_delay;
             }))
             notes_.push_back(fmt::format("--lock-delay does not apply to --now, whose delay is {}",
-                                         harness::span_text(plan.now->lock_delay)));
-        const lease::Source& failovers = plan.world.failovers;
+                                         text::span_text(plan.now->lock_delay)));
+        const Source& failovers = plan.world.failovers;
         if (given("--failovers") && failovers.any() && !failovers.happens() &&
             !failovers.said.contains('/'))
             notes_.emplace_back(
@@ -93,13 +94,13 @@ public:
             notes_.emplace_back("this part is not stored; add --json PART.json");
     }
 
-    void check_results(const lease::Sweep& sweep, const lease::Conclusions& conclusions) {
+    void check_results(const Sweep& sweep, const Conclusions& conclusions) {
         if (!arguments_.from.empty()) no_effect({"--jobs"}, "--from simulates nothing");
         if (arguments_.json == "-" || arguments_.html == "-")
             no_effect({"--verbose"}, "the report takes the place of the tables");
-        if (!arguments_.plots.empty() && lease::drawings(sweep, conclusions).empty())
+        if (!arguments_.plots.empty() && drawings(sweep, conclusions).empty())
             no_effect({"--plots"}, "one setting without logs gives no plot");
-        if (sweep.shards == 1 && lease::recommended_setting(sweep, conclusions) == nullptr)
+        if (sweep.shards == 1 && recommended_setting(sweep, conclusions) == nullptr)
             no_effect({"--loss-cost"}, "no setting is recommended");
     }
 
@@ -132,13 +133,13 @@ private:
             return;
         const Duration low = value(std::ranges::min(settings, {}, value));
         const Duration high = value(std::ranges::max(settings, {}, value));
-        std::string instead = harness::span_text(low);
+        std::string instead = text::span_text(low);
         if (low != high && choice.is_range()) {
-            instead += " to " + harness::span_text(high);
+            instead += " to " + text::span_text(high);
         } else if (low != high) {
             const lease::Setting& example = *std::ranges::find_if_not(settings, follows);
-            instead = fmt::format("{} for a lease of {}", harness::span_text(value(example)),
-                                  harness::span_text(example.lease));
+            instead = fmt::format("{} for a lease of {}", text::span_text(value(example)),
+                                  text::span_text(example.lease));
         }
         const std::string& system = settings.front().system;
         notes_.push_back(fmt::format(
@@ -146,15 +147,15 @@ private:
             system.empty() ? "" : "the rules of " + system + " and ", instead));
     }
 
-    const LeaseArguments& arguments_;
+    const lease::command::LeaseArguments& arguments_;
     std::vector<std::string> notes_;
 };
 
 }  // namespace
 
-std::vector<std::string> unused_options(const LeaseArguments& arguments,
-                                        const lease::SweepPlan& plan, const lease::Sweep& sweep,
-                                        const lease::Conclusions& conclusions) {
+std::vector<std::string> unused_options(const lease::command::LeaseArguments& arguments,
+                                        const SweepPlan& plan, const Sweep& sweep,
+                                        const Conclusions& conclusions) {
     UnusedOptions unused(arguments);
     if (arguments.from.empty()) {
         unused.check_reading(plan.world);
@@ -165,4 +166,4 @@ std::vector<std::string> unused_options(const LeaseArguments& arguments,
     return unused.take();
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

@@ -7,11 +7,11 @@
 #include <vector>
 
 /// Finds the options of `lease` that were accepted, but did not do all that they say.
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 
 /// Returns one sentence for each such option. `plan` is empty if the sweep was read from files.
-std::vector<std::string> unused_options(const LeaseArguments& arguments,
-                                        const lease::SweepPlan& plan, const lease::Sweep& sweep,
-                                        const lease::Conclusions& conclusions);
+std::vector<std::string> unused_options(const lease::command::LeaseArguments& arguments,
+                                        const SweepPlan& plan, const Sweep& sweep,
+                                        const Conclusions& conclusions);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

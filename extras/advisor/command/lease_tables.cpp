@@ -7,16 +7,16 @@
 #include <cmath>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
-using harness::Table;
-using harness::Tone;
+using text::Table;
+using text::Tone;
 
 constexpr int widest_bar = 8;
 
 std::string length(Duration d) {
-    return lease::length_text(d);
+    return length_text(d);
 }
 
 std::string spread(const lease::Interval& interval) {
@@ -26,8 +26,8 @@ std::string spread(const lease::Interval& interval) {
 }
 
 /// Formats how long something takes, in seconds. Returns "-" if it never happened.
-std::string takes(const lease::Figure& figure) {
-    return lease::happened(figure) ? lease::number_text(figure.value) : "-";
+std::string takes(const Figure& figure) {
+    return happened(figure) ? lease::number_text(figure.value) : "-";
 }
 
 /// Returns a bar on a logarithmic scale, because the counts differ by powers of ten. Each character
@@ -43,34 +43,34 @@ std::string share_bar(double value, double most) {
     return std::string(static_cast<std::size_t>(std::ceil(value / most * widest_bar)), '#');
 }
 
-using Row = lease::TableRow;
+using Row = TableRow;
 
 /// Returns the last column: why the setting is marked, or the name of the system that has it.
 Table::Cell mark_of(const Row& row) {
     const std::string& name = row.result->setting.name;
     if (!row.role) return {name};
     switch (*row.role) {
-        case lease::Role::Unlisted:
+        case Role::Unlisted:
             return {"<- better, not listed", Tone::Warn};
-        case lease::Role::Known:
+        case Role::Known:
             return {name, Tone::Faint};
-        case lease::Role::Now:
+        case Role::Now:
             return {"<- now", Tone::Warn};
-        case lease::Role::Nearest:
+        case Role::Nearest:
             return {"<- nearest", Tone::Plain};
-        case lease::Role::Chosen:
+        case Role::Chosen:
             break;
     }
-    return {fmt::format("<- {}", lease::role_name(*row.role)), Tone::Good};
+    return {fmt::format("<- {}", role_name(*row.role)), Tone::Good};
 }
 
 /// Returns true if the settings differ in the lock delay.
-bool delays_differ(const lease::Sweep& sweep) {
+bool delays_differ(const Sweep& sweep) {
     return std::ranges::find(sweep.axes, "lock-delay") != sweep.axes.end();
 }
 
-std::string deciding_table(const lease::Sweep& sweep, const std::vector<Row>& rows,
-                           const harness::Paint& paint) {
+std::string deciding_table(const Sweep& sweep, const std::vector<Row>& rows,
+                           const text::Paint& paint) {
     const bool delays = delays_differ(sweep);
     using Align = Table::Align;
     Table table({Align::Right, Align::Right, Align::Right, Align::Right, Align::Left, Align::Right,
@@ -91,14 +91,14 @@ std::string deciding_table(const lease::Sweep& sweep, const std::vector<Row>& ro
     }
     for (const Row& row : rows) {
         const lease::Setting& setting = row.result->setting;
-        const lease::Figures& f = row.result->figures;
+        const Figures& f = row.result->figures;
         table.row({{length(setting.lease), Tone::Strong},
                    {length(setting.stops_working_after())},
                    {length(setting.renew_every)},
                    {lease::number_text(f.losses.value), Tone::Strong},
                    {losses_bar(f.losses.value, losses), Tone::Bad},
                    {spread(f.losses.simulation)},
-                   {lease::data_text(sweep, f.losses)},
+                   {data_text(sweep, f.losses)},
                    {takes(f.crash_p99), Tone::Strong},
                    {share_bar(f.crash_p99.value, crash), Tone::Warn},
                    {delays ? length(setting.lock_delay) : takes(f.release_p99)},
@@ -108,7 +108,7 @@ std::string deciding_table(const lease::Sweep& sweep, const std::vector<Row>& ro
     return table.text(paint);
 }
 
-std::string other_table(const std::vector<Row>& rows, const harness::Paint& paint) {
+std::string other_table(const std::vector<Row>& rows, const text::Paint& paint) {
     using Align = Table::Align;
     std::vector<Align> columns(12, Align::Right);
     columns.push_back(Align::Left);
@@ -127,7 +127,7 @@ std::string other_table(const std::vector<Row>& rows, const harness::Paint& pain
                column_head("s"), column_head("share"), column_head(""), column_head("s"),
                column_head("ratio"), column_head("")});
     for (const Row& row : rows) {
-        const lease::Figures& f = row.result->figures;
+        const Figures& f = row.result->figures;
         table.row({{length(row.result->setting.lease), Tone::Strong},
                    {lease::number_text(f.stood_down.value)},
                    {lease::number_text(f.taken_over.value)},
@@ -146,22 +146,22 @@ std::string other_table(const std::vector<Row>& rows, const harness::Paint& pain
 }
 
 /// Shows the inputs as the program understood them, so that the user can check them.
-std::string inputs_table(const lease::Sweep& sweep, const harness::Paint& paint) {
+std::string inputs_table(const Sweep& sweep, const text::Paint& paint) {
     using Align = Table::Align;
     Table table({Align::Left, Align::Left, Align::Left});
-    for (const lease::Input& input : sweep.inputs)
-        table.row({{input.name, Tone::Faint}, {harness::printable(input.said)}, {input.about}});
+    for (const Input& input : sweep.inputs)
+        table.row({{input.name, Tone::Faint}, {text::printable(input.said)}, {input.about}});
     Duration shortest = Duration::max();
     Duration longest{};
-    for (const lease::SettingResult& one : sweep.results) {
+    for (const SettingResult& one : sweep.results) {
         shortest = std::min(shortest, one.simulated);
         longest = std::max(longest, one.simulated);
     }
     table.row({{"simulated", Tone::Faint},
                {shortest == longest && sweep.whole
-                    ? harness::long_span_text(sweep.span)
-                    : fmt::format("{} to {}", harness::long_span_text(shortest),
-                                  harness::long_span_text(longest))},
+                    ? text::long_span_text(sweep.span)
+                    : fmt::format("{} to {}", text::long_span_text(shortest),
+                                  text::long_span_text(longest))},
                {fmt::format("of each setting, seed {}", sweep.seed)}});
     return table.text(paint);
 }
@@ -172,9 +172,9 @@ Table::Cell column_head(const char* text) {
     return {text, Tone::Faint};
 }
 
-std::string lease_tables(const lease::Sweep& sweep, const lease::Conclusions& conclusions,
-                         const harness::Paint& paint) {
-    const auto rows = lease::table_rows(sweep, conclusions);
+std::string lease_tables(const Sweep& sweep, const Conclusions& conclusions,
+                         const text::Paint& paint) {
+    const auto rows = table_rows(sweep, conclusions);
     // The last column contains these names.
     const std::string known =
         sweep.marked.empty()
@@ -188,4 +188,4 @@ std::string lease_tables(const lease::Sweep& sweep, const lease::Conclusions& co
            other_table(rows, paint) + known;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

@@ -22,13 +22,13 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
 constexpr const char* job_example = "--renew never --job 2m..10m";
 
 bool means_never(const std::string& renew) {
-    const auto length = harness::read_length(renew);
+    const auto length = text::read_length(renew);
     return renew == "never" || renew == "none" || renew == "off" || renew == "0" ||
            renew == "lease" || (length && length->ns == 0);
 }
@@ -40,7 +40,8 @@ std::string ttl_of_now(const std::string& now) {
 }
 
 /// The options that this answer uses. It reads logs as any other does.
-bool is_used_without_renewals(const LeaseArguments& arguments, const std::string& option) {
+bool is_used_without_renewals(const lease::command::LeaseArguments& arguments,
+                              const std::string& option) {
     constexpr std::array<std::string_view, 11> used{
         "--renew",  "--job", "--pauses",    "--crashes",           "--lease",
         "--points", "--now", "--loss-cost", "--without-allowance", "--verbose",
@@ -50,7 +51,7 @@ bool is_used_without_renewals(const LeaseArguments& arguments, const std::string
 }
 
 /// Whoever gives these relies on a file, a target or an exit code that would not come.
-std::optional<Error> refuse_other_answers(const LeaseArguments& arguments) {
+std::optional<Error> refuse_other_answers(const lease::command::LeaseArguments& arguments) {
     const std::array<std::pair<const char*, bool>, 9> others{
         {{"--csv", !arguments.csv.empty()},
          {"--json", !arguments.json.empty()},
@@ -63,38 +64,38 @@ std::optional<Error> refuse_other_answers(const LeaseArguments& arguments) {
          {"--shard", !arguments.shard.empty()}}};
     for (const auto& [option, is_given] : others)
         if (is_given)
-            return error_of(
+            return cli::error_of(
                 fmt::format("{}: the answer for a lock that is never renewed is only a table; "
                             "leave this option out",
                             option));
     return std::nullopt;
 }
 
-std::optional<Error> read_jobs(const LeaseArguments& arguments,
-                               lease::UnrenewedQuestion& question) {
+std::optional<Error> read_jobs(const lease::command::LeaseArguments& arguments,
+                               UnrenewedQuestion& question) {
     if (!arguments.renew.empty() && !means_never(arguments.renew))
-        return error_of(
+        return cli::error_of(
             fmt::format("--job: a lock that is renewed does not depend on the length of its jobs; "
                         "leave out --job, or type {}",
                         job_example));
     if (arguments.job.empty())
-        return error_of(fmt::format(
+        return cli::error_of(fmt::format(
             "a lock that is never renewed must outlast its jobs; add their lengths, as in {}",
             job_example));
-    const auto jobs = lease::parse_rate("--job", arguments.job, {});
+    const auto jobs = parse_rate("--job", arguments.job, {});
     const bool has_rate = arguments.job.contains('/');
     if (!jobs || jobs.value().longest < milliseconds(1) || (has_rate && jobs.value().per_day <= 0))
-        return error_of(
+        return cli::error_of(
             fmt::format("--job: found '{}'; expected lengths from 1 ms on, such as 10m, 2m..10m or "
                         "'24/day x 2m..10m'",
-                        harness::printable(arguments.job)));
+                        text::printable(arguments.job)));
     question.jobs = {jobs.value().shortest, jobs.value().longest};
     if (has_rate) question.jobs_a_day = jobs.value().per_day;
     return std::nullopt;
 }
 
-std::optional<Error> read_ttls(const LeaseArguments& arguments,
-                               lease::UnrenewedQuestion& question) {
+std::optional<Error> read_ttls(const lease::command::LeaseArguments& arguments,
+                               UnrenewedQuestion& question) {
     using Kind = lease::Choice::Kind;
     const auto choice = lease::parse_choice("--lease", arguments.lease);
     if (!choice) return choice.error();
@@ -102,19 +103,20 @@ std::optional<Error> read_ttls(const LeaseArguments& arguments,
     const Kind kind = choice.value().kind;
     if ((kind != Kind::Unset && kind != Kind::Fixed && kind != Kind::Range) ||
         std::ranges::count(question.listed, Duration()) > 0)
-        return error_of(fmt::format("--lease: found '{}'; expected TTLs such as 15m or 10m,15m,1h",
-                                    harness::printable(arguments.lease)));
+        return cli::error_of(
+            fmt::format("--lease: found '{}'; expected TTLs such as 15m or 10m,15m,1h",
+                        text::printable(arguments.lease)));
     if (arguments.now.empty()) return std::nullopt;
-    question.now = harness::read_length(ttl_of_now(arguments.now));
+    question.now = text::read_length(ttl_of_now(arguments.now));
     if (question.now && question.now->ns > 0) return std::nullopt;
-    return error_of(fmt::format("--now: found '{}'; expected only the TTL, such as 15m",
-                                harness::printable(arguments.now)));
+    return cli::error_of(fmt::format("--now: found '{}'; expected only the TTL, such as 15m",
+                                     text::printable(arguments.now)));
 }
 
-std::optional<Error> read_prices(const LeaseArguments& arguments, const lease::Sweep& read,
-                                 lease::Prices& prices) {
+std::optional<Error> read_prices(const lease::command::LeaseArguments& arguments, const Sweep& read,
+                                 Prices& prices) {
     prices.crashes_a_month = read.crashes_a_month;
-    prices.crashes_stated = arguments.crashes != LeaseArguments().crashes;
+    prices.crashes_stated = arguments.crashes != lease::command::LeaseArguments().crashes;
     prices.allowance = !arguments.without_allowance;
     prices.loss_cost_stated = !arguments.loss_cost.empty();
     prices.loss_cost_s = lease::default_loss_cost_s;
@@ -127,49 +129,45 @@ std::optional<Error> read_prices(const LeaseArguments& arguments, const lease::S
 
 }  // namespace
 
-bool is_unrenewed(const LeaseArguments& arguments) {
+bool is_unrenewed(const lease::command::LeaseArguments& arguments) {
     return means_never(arguments.renew) || !arguments.job.empty() ||
            ttl_of_now(arguments.now) != arguments.now;
 }
 
-ExitCode advise_unrenewed(const LeaseArguments& arguments) {
-    lease::UnrenewedQuestion question;
-    if (const auto error = read_jobs(arguments, question)) return bad_input(*error);
-    if (const auto error = refuse_other_answers(arguments)) return bad_input(*error);
-    if (const auto error = read_ttls(arguments, question)) return bad_input(*error);
-    lease::Conditions world;
-    if (const auto error = read_lease_sources(arguments, world)) return bad_input(*error);
-    lease::SweepPlan plan;
+ExitCode advise_unrenewed(const lease::command::LeaseArguments& arguments) {
+    UnrenewedQuestion question;
+    if (const auto error = read_jobs(arguments, question)) return cli::bad_input(*error);
+    if (const auto error = refuse_other_answers(arguments)) return cli::bad_input(*error);
+    if (const auto error = read_ttls(arguments, question)) return cli::bad_input(*error);
+    Conditions world;
+    if (const auto error = read_lease_sources(arguments, world)) return cli::bad_input(*error);
+    SweepPlan plan;
     plan.world.pauses = std::move(world.pauses);
     plan.world.crashes = std::move(world.crashes);
     plan.spreads_excerpts = true;
-    auto inputs = lease::sweep_without_results(plan);
-    if (!inputs) return bad_input(inputs.error());
+    auto inputs = sweep_without_results(plan);
+    if (!inputs) return cli::bad_input(inputs.error());
     question.read = std::move(inputs).value();
-    question.pauses = lease::simulated_world(plan).pauses;
-    lease::Sweep& read = question.read;
-    if (const auto error = read_prices(arguments, read, question.prices)) return bad_input(*error);
+    question.pauses = simulated_world(plan).pauses;
+    Sweep& read = question.read;
+    if (const auto error = read_prices(arguments, read, question.prices))
+        return cli::bad_input(*error);
     read.skip_unreadable = arguments.skip_unreadable;
     // The line with the prices has the assumed crashes.
-    std::erase_if(read.inputs, [](const lease::Input& input) {
-        return input.kind() == lease::Input::Kind::Crashes && !input.measured;
+    std::erase_if(read.inputs, [](const Input& input) {
+        return input.kind() == Input::Kind::Crashes && !input.measured;
     });
-    const bool withholds =
-        lease::withholds_advice(read) || lease::open_ended_input(read) != nullptr;
-    std::vector<lease::AnswerLine> lines =
-        lease::support_lines({.open_ended = lease::open_ended_input(read)}, read);
-    if (lease::unreadable_lines(read) > 0)
-        lines.push_back(lease::warning_line(lease::unreadable_text(read)));
+    const bool withholds = withholds_advice(read) || open_ended_input(read) != nullptr;
+    std::vector<AnswerLine> lines = support_lines({.open_ended = open_ended_input(read)}, read);
+    if (unreadable_lines(read) > 0) lines.push_back(warning_line(unreadable_text(read)));
     if (!withholds) {
         std::ranges::copy(
-            lease::support_lines(
-                {.short_log = read.observed.ns > 0 && read.observed < lease::telling_log}, read),
+            support_lines({.short_log = read.observed.ns > 0 && read.observed < telling_log}, read),
             std::back_inserter(lines));
-        std::ranges::copy(lease::unrenewed_lines(question), std::back_inserter(lines));
+        std::ranges::copy(unrenewed_lines(question), std::back_inserter(lines));
     }
-    std::ranges::copy(lease::basis_lines(read, {}, false), std::back_inserter(lines));
-    fmt::print("{}",
-               lease::lines_text(lines, harness::paint_for(STDOUT_FILENO), lease::screen_columns));
+    std::ranges::copy(basis_lines(read, {}, false), std::back_inserter(lines));
+    fmt::print("{}", lines_text(lines, text::paint_for(STDOUT_FILENO), screen_columns));
     std::fflush(stdout);
     for (const std::string& option : arguments.given)
         if (!option.empty() && !is_used_without_renewals(arguments, option))
@@ -180,4 +178,4 @@ ExitCode advise_unrenewed(const LeaseArguments& arguments) {
     return withholds ? ExitCode::Undecided : ExitCode::AsExpected;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

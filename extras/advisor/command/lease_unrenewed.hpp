@@ -3,10 +3,10 @@
 #include "extras/advisor/command/commands.hpp"
 
 /// `lease --renew never`
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 
 /// True if the arguments ask about a lock that is never renewed.
-bool is_unrenewed(const LeaseArguments& arguments);
-ExitCode advise_unrenewed(const LeaseArguments& arguments);
+bool is_unrenewed(const lease::command::LeaseArguments& arguments);
+ExitCode advise_unrenewed(const lease::command::LeaseArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

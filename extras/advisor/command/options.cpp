@@ -7,27 +7,28 @@
 
 #include <string>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 
-void add_advice(CommandLine& line) {
-    give_advice_with(line, advise_lease);
+void add_advice(cli::CommandLine& line) {
+    lease::command::give_advice_with(line, advise_lease);
 }
 
-void add_data(CommandLine& line) {
+void add_data(cli::CommandLine& line) {
     auto& arguments = line.add("data", "Summarises logs of pauses, latencies and disks", data);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.completions = {.files = "!*"};
-    add_file(command, "files", arguments.files, "Log files, also as gzip; - for stdin")->required();
-    add_reading_options(command, arguments);
-    add_value(command, "--as", arguments.as, "WHAT",
-              "What the log records: pause, rtt, disk, outage or lost (leases)")
+    cli::add_file(command, "files", arguments.files, "Log files, also as gzip; - for stdin")
+        ->required();
+    lease::command::add_reading_options(command, arguments);
+    cli::add_value(command, "--as", arguments.as, "WHAT",
+                   "What the log records: pause, rtt, disk, outage or lost (leases)")
         ->check(CLI::IsMember({"pause", "rtt", "disk", "outage", "lost"}).description(""));
     command->add_flag("--json", arguments.json, "Prints JSON");
     command->add_flag("--faults", arguments.faults, "Prints the pauses as faults for a scenario")
         ->excludes("--json");
     std::string names;
-    for (const auto& format : data::formats())
+    for (const auto& format : logs::formats())
         names += fmt::format("  {:<18} {}\n", format.name, format.about);
     command->footer("Formats, recognised by the first lines:\n" + names +
                     "\n"
@@ -40,18 +41,19 @@ void add_data(CommandLine& line) {
                     "  lockstep data stalls.csv --column pause --unit ms --as pause");
 }
 
-void add_probe(CommandLine& line) {
+void add_probe(cli::CommandLine& line) {
     auto& arguments =
         line.add("probe", "Measures this machine's pauses and network latency", probe);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.own_keys = {"out"};  // a file; for other commands, the folder for results
-    add_span(command, "--for", arguments.span, "Length of the measurement (default 10m)");
-    add_span(command, "--every", arguments.every,
-             "Time between two looks at the clock (default 1ms)");
-    add_value(command, "--ping", arguments.ping, "HOST:PORT",
-              "Also measures the time to connect to this address, 5 times a second");
-    add_file(command, "--out", arguments.out, "Writes this file (default probe.txt); - for stdout");
+    cli::add_span(command, "--for", arguments.span, "Length of the measurement (default 10m)");
+    cli::add_span(command, "--every", arguments.every,
+                  "Time between two looks at the clock (default 1ms)");
+    cli::add_value(command, "--ping", arguments.ping, "HOST:PORT",
+                   "Also measures the time to connect to this address, 5 times a second");
+    cli::add_file(command, "--out", arguments.out,
+                  "Writes this file (default probe.txt); - for stdout");
     command->footer(
         "Sleeps for a short time, again and again, and records how late it wakes up. The\n"
         "result goes to `lockstep lease --pauses`. Ctrl-C ends the measurement and keeps\n"
@@ -63,4 +65,4 @@ void add_probe(CommandLine& line) {
         "  lockstep data probe.txt");
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

@@ -8,16 +8,16 @@
 
 #include <algorithm>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
 /// No lease notices a shorter pause.
 constexpr Duration shortest_pause = milliseconds(125);
 
 /// Each band is twice as long as the one before. The last one ends at the longest pause.
-std::vector<data::Bucket> bands_of(const data::Histogram& pauses) {
+std::vector<logs::Bucket> bands_of(const logs::Histogram& pauses) {
     const Duration longest = pauses.longest().length;
-    std::vector<data::Bucket> bands;
+    std::vector<logs::Bucket> bands;
     for (Duration from = shortest_pause; from < longest; from = from * 2) {
         const bool is_last = from * 2 >= longest;
         const std::uint64_t longer = is_last ? 0 : pauses.longer_than(from * 2);
@@ -32,13 +32,13 @@ std::vector<data::Bucket> bands_of(const data::Histogram& pauses) {
 
 }  // namespace
 
-Result<std::string> pauses_as_faults(const std::vector<data::Summary>& summaries) {
-    if (summaries.size() != 1 || summaries.front().series.measure != data::Measure::Pause)
+Result<std::string> pauses_as_faults(const std::vector<logs::Summary>& summaries) {
+    if (summaries.size() != 1 || summaries.front().series.measure != logs::Measure::Pause)
         return Error{
             "--faults: expected the pauses of one process, in one format. If that is what "
             "the file has, add --as pause",
             {}};
-    const data::Series& series = summaries.front().series;
+    const logs::Series& series = summaries.front().series;
     if (series.observed.ns <= 0)
         return Error{
             "--faults: this log has no times, so it does not say how often its pauses "
@@ -46,20 +46,20 @@ Result<std::string> pauses_as_faults(const std::vector<data::Summary>& summaries
             series.files.front()};
     std::string out =
         fmt::format("\n# The pauses above {} in {} of {}. A longer log may have longer ones.\n",
-                    harness::span_text(shortest_pause), harness::long_span_text(series.observed),
-                    harness::printable(series.files.front()));
+                    text::span_text(shortest_pause), text::long_span_text(series.observed),
+                    text::printable(series.files.front()));
     const std::size_t empty = out.size();
     const auto in_milliseconds = [](Duration time) {
         return milliseconds((time.ns + million - 1) / million);
     };
-    for (const data::Bucket& band :
+    for (const logs::Bucket& band :
          series.buckets.empty() ? bands_of(summaries.front().histogram) : series.buckets) {
         if (band.count == 0 || band.up_to <= shortest_pause) continue;
         if (band.up_to == Duration::max())
             return Error{
                 fmt::format("--faults: the histogram does not say how long its pauses above {} "
                             "are. Use a log of single pauses",
-                            harness::span_text(band.above)),
+                            text::span_text(band.above)),
                 series.files.front()};
         out += fmt::format(
             "[[fault]]\nkind = \"gc-pause\"\naim = \"each-client\"\nfrequency = \"{}/day\"\nfor = "
@@ -73,4 +73,4 @@ Result<std::string> pauses_as_faults(const std::vector<data::Summary>& summaries
     return out.size() > empty ? out : out + "# There were none.\n";
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

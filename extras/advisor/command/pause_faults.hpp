@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 
 /// Returns [[fault]] tables with frequencies, as if each worker had the pauses of this log.
-Result<std::string> pauses_as_faults(const std::vector<data::Summary>& summaries);
+Result<std::string> pauses_as_faults(const std::vector<logs::Summary>& summaries);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

@@ -28,7 +28,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::advisor::command {
 namespace {
 
 std::int64_t read_clock(clockid_t clock) {
@@ -87,12 +87,12 @@ struct Address {
 Result<Address> resolve(const std::string& text) {
     const std::size_t colon = text.rfind(':');
     if (colon == std::string::npos || colon == 0 || colon + 1 == text.size())
-        return error_of(fmt::format("--ping: '{}' is not an address; write HOST:PORT", text));
+        return cli::error_of(fmt::format("--ping: '{}' is not an address; write HOST:PORT", text));
     // Check the port here, because the resolver takes it modulo 65,536.
     const std::string port = text.substr(colon + 1);
     const bool digits = std::ranges::all_of(port, [](char c) { return c >= '0' && c <= '9'; });
     if (digits && (port.size() > 5 || std::stoi(port) > 65'535 || std::stoi(port) == 0))
-        return error_of(fmt::format("--ping: '{}': expected a port from 1 to 65535", text));
+        return cli::error_of(fmt::format("--ping: '{}': expected a port from 1 to 65535", text));
     std::string host = text.substr(0, colon);
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
     addrinfo hints{};
@@ -100,7 +100,7 @@ Result<Address> resolve(const std::string& text) {
     addrinfo* found = nullptr;
     const int failed = ::getaddrinfo(host.c_str(), port.c_str(), &hints, &found);
     if (failed != 0 || found == nullptr)
-        return error_of(fmt::format("--ping: '{}': {}", text, ::gai_strerror(failed)));
+        return cli::error_of(fmt::format("--ping: '{}': {}", text, ::gai_strerror(failed)));
     Address address;
     std::memcpy(&address.storage, found->ai_addr, found->ai_addrlen);
     address.size = found->ai_addrlen;
@@ -145,7 +145,7 @@ void watch_stalls(std::int64_t every, const Times& times, Lines& lines, Counts& 
         const std::int64_t now = read_clock(CLOCK_MONOTONIC);
         const std::int64_t late = now - due;
         if (late >= every) {
-            lines.add(due, data::probe_length("stall", times.at(due), Duration{late}));
+            lines.add(due, logs::probe_length("stall", times.at(due), Duration{late}));
             ++counts.stalls;
             counts.longest = std::max(counts.longest.load(), late);
         }
@@ -159,10 +159,10 @@ void watch_address(const Address& address, const Times& times, Lines& lines, Cou
         const std::int64_t began = read_clock(CLOCK_MONOTONIC);
         const auto took = connect_time(address);
         if (took) {
-            lines.add(began, data::probe_length("rtt", times.at(began), Duration{*took}));
+            lines.add(began, logs::probe_length("rtt", times.at(began), Duration{*took}));
             ++counts.trips;
         } else {
-            lines.add(began, data::probe_line("lost", times.at(began)));
+            lines.add(began, logs::probe_line("lost", times.at(began)));
             ++counts.lost;
         }
         while (!counts.stop && read_clock(CLOCK_MONOTONIC) < began + every)
@@ -174,16 +174,16 @@ std::string probe_progress(std::int64_t elapsed, std::int64_t total, const Count
     constexpr std::int64_t width = 24;
     const auto filled = static_cast<std::size_t>(std::min(elapsed, total) * width / total);
     return fmt::format("[{}{}] {} of {}, {} stalls, longest {}", std::string(filled, '#'),
-                       std::string(width - filled, '.'), harness::long_span_text({elapsed}),
-                       harness::long_span_text({total}), harness::grouped(counts.stalls),
-                       harness::span_text({counts.longest / 1'000 * 1'000}));
+                       std::string(width - filled, '.'), text::long_span_text({elapsed}),
+                       text::long_span_text({total}), text::grouped(counts.stalls),
+                       text::span_text({counts.longest / 1'000 * 1'000}));
 }
 
 /// Writes the collected lines until the time is over or a signal arrives.
 void tend(std::int64_t span, const Times& times, Lines& lines, Counts& counts, std::ostream& out) {
     // A connection may take two seconds before its line is added.
     constexpr std::int64_t behind = 3'000'000'000;
-    StatusLine status;
+    text::StatusLine status;
     const std::int64_t began = read_clock(CLOCK_MONOTONIC);
     std::int64_t alive = began;
     for (;;) {
@@ -193,7 +193,7 @@ void tend(std::int64_t span, const Times& times, Lines& lines, Counts& counts, s
         // If the process is killed, these lines show how long it was measuring.
         if (now - alive >= 1'000'000'000) {
             alive = now;
-            lines.add(now, data::probe_line("alive", times.at(now)));
+            lines.add(now, logs::probe_line("alive", times.at(now)));
             lines.write(now - behind, out);
             out.flush();
         }
@@ -204,22 +204,23 @@ void tend(std::int64_t span, const Times& times, Lines& lines, Counts& counts, s
 }  // namespace
 
 ExitCode probe(const ProbeArguments& arguments) {
-    const auto span = parse_wall_time("--for", arguments.span);
-    if (!span) return bad_input(span.error());
-    const auto every = parse_wall_time("--every", arguments.every);
-    if (!every) return bad_input(every.error());
+    const auto span = cli::parse_wall_time("--for", arguments.span);
+    if (!span) return cli::bad_input(span.error());
+    const auto every = cli::parse_wall_time("--every", arguments.every);
+    if (!every) return cli::bad_input(every.error());
     if (every.value() >= span.value())
-        return bad_input(error_of("--every: expected less than --for"));
+        return cli::bad_input(cli::error_of("--every: expected less than --for"));
     std::optional<Address> address;
     if (!arguments.ping.empty()) {
         auto resolved = resolve(arguments.ping);
-        if (!resolved) return bad_input(resolved.error());
+        if (!resolved) return cli::bad_input(resolved.error());
         address = resolved.value();
     }
     if (arguments.out.empty())
-        return bad_input({"--out: found nothing; expected a file, or - for stdout", "", 0, 0});
+        return cli::bad_input({"--out: found nothing; expected a file, or - for stdout", "", 0, 0});
     // Do not overwrite an earlier measurement, which may have taken a day.
-    if (const auto error = OutputFile("--out", arguments.out).check()) return bad_input(*error);
+    if (const auto error = cli::OutputFile("--out", arguments.out).check())
+        return cli::bad_input(*error);
     // The lines go straight to the file, so that a measurement outlives a kill or a full disk.
     std::ofstream file;
     if (arguments.out != "-") file.open(arguments.out, std::ios::app);
@@ -229,8 +230,8 @@ ExitCode probe(const ProbeArguments& arguments) {
     const Times times;
     Lines lines;
     Counts counts;
-    out << data::probe_title()
-        << data::probe_line("begin", times.at(read_clock(CLOCK_MONOTONIC)),
+    out << logs::probe_title()
+        << logs::probe_line("begin", times.at(read_clock(CLOCK_MONOTONIC)),
                             fmt::format("every={0}us above={0}us", every_ns / 1'000));
     const harness::StopSignals signals;
     std::thread stalls([&] { watch_stalls(every_ns, times, lines, counts); });
@@ -241,25 +242,24 @@ ExitCode probe(const ProbeArguments& arguments) {
     stalls.join();
     if (trips.joinable()) trips.join();
     const std::int64_t end = read_clock(CLOCK_MONOTONIC);
-    lines.add(end, data::probe_line("end", times.at(end)));
+    lines.add(end, logs::probe_line("end", times.at(end)));
     lines.write(INT64_MAX, out);
     if (!out.flush()) {
         fmt::print(stderr, "{}: {} could not be written; check the free space\n",
                    harness::program_name(),
-                   arguments.out == "-" ? "the output" : harness::printable(arguments.out));
+                   arguments.out == "-" ? "the output" : text::printable(arguments.out));
         return ExitCode::Undecided;
     }
-    fmt::print(stderr, "{} stalls of at least {}, longest {}", harness::grouped(counts.stalls),
-               harness::span_text({every_ns}),
-               harness::span_text({counts.longest / 1'000 * 1'000}));
+    fmt::print(stderr, "{} stalls of at least {}, longest {}", text::grouped(counts.stalls),
+               text::span_text({every_ns}), text::span_text({counts.longest / 1'000 * 1'000}));
     if (address)
-        fmt::print(stderr, "; {} connections, {} lost", harness::grouped(counts.trips),
-                   harness::grouped(counts.lost));
+        fmt::print(stderr, "; {} connections, {} lost", text::grouped(counts.trips),
+                   text::grouped(counts.lost));
     if (arguments.out != "-")
-        fmt::print(stderr, "\nnext: {} data {}", harness::program_word(harness::program_name()),
-                   harness::shell_path(arguments.out));
+        fmt::print(stderr, "\nnext: {} data {}", text::program_word(harness::program_name()),
+                   text::shell_path(arguments.out));
     fmt::print(stderr, "\n");
     return ExitCode::AsExpected;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::advisor::command

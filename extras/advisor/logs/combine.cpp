@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// The longest series that is possible, unless several files are damaged.
@@ -119,7 +119,7 @@ void note_seam(const Extent& earlier, const Extent& later, Series& series) {
     if (gap > seconds(60))
         series.notes.push_back(
             fmt::format("there is no data for {} between {} and {}; this time does not count",
-                        harness::long_span_text(gap), earlier.name(), later.name()));
+                        text::long_span_text(gap), earlier.name(), later.name()));
 }
 
 /// Orders the tracks by their start times, if all have the same kind of time. Otherwise keeps the
@@ -274,11 +274,11 @@ void add_longer_stops(const std::vector<const FileFound*>& files, Summary& summa
             series.notes.push_back(fmt::format(
                 "{}:{} names a timeout or wait of {}, which is not counted; if the process stood "
                 "still, read it with --pattern",
-                file->name, hints.worst->line, harness::span_text(hints.worst->length)));
+                file->name, hints.worst->line, text::span_text(hints.worst->length)));
         if (own.worst == nullptr) continue;
         series.skipped.push_back(
             {fmt::format("lines that name a longer stop ({}; see --pattern)",
-                         harness::span_text(own.worst->length)),
+                         text::span_text(own.worst->length)),
              own.lines, file_index(file->name, series),
              static_cast<std::uint32_t>(std::min<std::uint64_t>(own.worst->line, UINT32_MAX)),
              true});
@@ -331,4 +331,4 @@ std::vector<Summary> combine(std::vector<FileFound>& files, bool keep_points) {
     return all;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

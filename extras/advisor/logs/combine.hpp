@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// What was found in one file about one process. An empty sink still has skipped lines and notes.
 struct FileFound {
@@ -21,4 +21,4 @@ struct FileFound {
 /// histograms describe their distribution. Moves the data out of `files`.
 std::vector<Summary> combine(std::vector<FileFound>& files, bool keep_points);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 constexpr std::size_t most_processes = 2'000;
@@ -29,11 +29,11 @@ MixedLog::MixedLog(const FormatEntry* only, const ReadOptions& options, LinePatt
         readings_[""].emplace_back(*only, options, keep_points, &times_[""]);
 }
 
-void MixedLog::take(const LogLine& line) {
+void MixedLog::take(const input::LogLine& line) {
     others_.begin_line(line.number);
     if (line.after_zeros) others_.skip(lines_after_zeros);
-    if (trimmed(line.text).empty()) return;
-    if (lacks_journal_message(line.text)) return others_.unreadable(journal_left_out);
+    if (input::trimmed(line.text).empty()) return;
+    if (input::lacks_journal_message(line.text)) return others_.unreadable(journal_left_out);
     std::string process(line.source);
     if (const auto isolate = node_isolate(line.text); !isolate.empty())
         process += fmt::format("[{}]", isolate);
@@ -59,7 +59,7 @@ void MixedLog::take(const LogLine& line) {
 }
 
 /// ZooKeeper can warn of syncs and of pauses. Its calm log stands for the one that is expected.
-void MixedLog::look_for_server(const std::string& process, const LogLine& line) {
+void MixedLog::look_for_server(const std::string& process, const input::LogLine& line) {
     const Measure expected = options_.expected.value_or(Measure::Pause);
     if (server_ != nullptr && server_->note.measure == expected) return;
     const FormatEntry* server = warning_format_of_server(line.text);
@@ -70,11 +70,11 @@ void MixedLog::look_for_server(const std::string& process, const LogLine& line) 
 }
 
 /// Warnings come first, because the readers of collectors accept many lines by their shape alone.
-bool MixedLog::take_warning(const std::string& process, const LogLine& line) {
+bool MixedLog::take_warning(const std::string& process, const input::LogLine& line) {
     const auto matches = [this](std::string_view text) {
         return pattern_->search(text) != LinePattern::Outcome::None;
     };
-    LogLine own = line;
+    input::LogLine own = line;
     const FormatEntry* entry = nullptr;
     if (pattern_ != nullptr) {
         // The user sees the line with its wrappers, and may have written the pattern for that.
@@ -103,7 +103,7 @@ bool MixedLog::take_warning(const std::string& process, const LogLine& line) {
 }
 
 /// Notes what a line of no format still shows: its time, and perhaps a stop.
-void MixedLog::pass_over(const std::string& process, const LogLine& line) {
+void MixedLog::pass_over(const std::string& process, const input::LogLine& line) {
     times_of(process).see(line, false);
     others_.pass_over(line.text);
 }
@@ -131,7 +131,7 @@ const FormatEntry* MixedLog::format_of(std::string_view text) {
     return entry;
 }
 
-Format::Line MixedLog::offer(const std::string& process, const LogLine& line) {
+Format::Line MixedLog::offer(const std::string& process, const input::LogLine& line) {
     const auto known = readings_.find(process);
     if (known == readings_.end()) return Format::Line::Foreign;
     for (Reading& reading : known->second) {
@@ -143,7 +143,8 @@ Format::Line MixedLog::offer(const std::string& process, const LogLine& line) {
     return Format::Line::Foreign;
 }
 
-void MixedLog::begin(const FormatEntry& entry, const std::string& process, const LogLine& line) {
+void MixedLog::begin(const FormatEntry& entry, const std::string& process,
+                     const input::LogLine& line) {
     std::vector<Reading>& readings = readings_[process];
     if (readings_.size() > most_processes) {
         others_.refuse(fmt::format(
@@ -166,13 +167,13 @@ void MixedLog::begin(const FormatEntry& entry, const std::string& process, const
         }
         kept_.erase(process);
     }
-    LogLine counted = line;
+    input::LogLine counted = line;
     counted.after_zeros = false;
     reading->take(counted);
     if (reading->refused()) refused_ = reading->refused();
 }
 
-void MixedLog::keep(const std::string& process, const LogLine& line) {
+void MixedLog::keep(const std::string& process, const input::LogLine& line) {
     if (line.text.size() > longest_kept_line || readings_.contains(process)) return;
     if (kept_.size() > most_processes) kept_.clear();
     std::vector<KeptLine>& lines = kept_[process];
@@ -205,4 +206,4 @@ std::vector<FileFound> MixedLog::finish() {
     return parts;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -9,7 +9,7 @@
 #include <unordered_set>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Reads a log in which a format may begin at any line, and in which the lines of several processes
 /// may alternate. Each process has its own clock and its own open records, so it gets its own
@@ -21,7 +21,7 @@ public:
     MixedLog(const FormatEntry* only, const ReadOptions& options, LinePattern* pattern,
              bool keep_points);
 
-    void take(const LogLine& line);
+    void take(const input::LogLine& line);
     const std::optional<Error>& refused() const { return refused_; }
     /// Returns a part for each process and format, and a last part that counts the other lines.
     /// Returns no part if no format was recognised.
@@ -33,18 +33,18 @@ public:
 
 private:
     struct KeptLine {
-        LogLine line;  ///< its views are no longer valid
+        input::LogLine line;  ///< its views are no longer valid
         std::string text;
     };
 
     const FormatEntry* format_of(std::string_view text);
-    bool take_warning(const std::string& process, const LogLine& line);
-    Format::Line offer(const std::string& process, const LogLine& line);
-    void pass_over(const std::string& process, const LogLine& line);
+    bool take_warning(const std::string& process, const input::LogLine& line);
+    Format::Line offer(const std::string& process, const input::LogLine& line);
+    void pass_over(const std::string& process, const input::LogLine& line);
     LogTimes& times_of(const std::string& process);
-    void begin(const FormatEntry& entry, const std::string& process, const LogLine& line);
-    void look_for_server(const std::string& process, const LogLine& line);
-    void keep(const std::string& process, const LogLine& line);
+    void begin(const FormatEntry& entry, const std::string& process, const input::LogLine& line);
+    void look_for_server(const std::string& process, const input::LogLine& line);
+    void keep(const std::string& process, const input::LogLine& line);
 
     const FormatEntry* only_;
     const ReadOptions& options_;
@@ -73,4 +73,4 @@ private:
     std::string shape_;                               ///< a member, to reuse its memory
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

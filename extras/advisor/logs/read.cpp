@@ -11,7 +11,7 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 // Warnings come before the collectors' logs, because Elasticsearch's "[gc]" looks like a JVM's tag.
@@ -28,9 +28,9 @@ constexpr std::array entries{
 
 Result<FileContents> read_path(const std::string& path, const ReadOptions& options,
                                bool keep_points) {
-    const auto file = InputFile::open(path);
+    const auto file = input::InputFile::open(path);
     if (!file) return file.error();
-    LineSource source(file.value().fd(), file.value().name());
+    input::LineSource source(file.value().fd(), file.value().name());
     return read_log_file(file.value().name(), source, file.value().size(), options, keep_points);
 }
 
@@ -38,7 +38,8 @@ Result<FileContents> read_path(const std::string& path, const ReadOptions& optio
 std::string rotation_stem(std::string name) {
     for (const std::string_view suffix : {".gz", ".current", ".old"})
         if (name.ends_with(suffix)) name.resize(name.size() - suffix.size());
-    std::erase_if(name, [](char c) { return is_digit(c) || c == '.' || c == '-' || c == '_'; });
+    std::erase_if(name,
+                  [](char c) { return input::is_digit(c) || c == '.' || c == '-' || c == '_'; });
     return name;
 }
 
@@ -63,7 +64,7 @@ const FormatEntry* format_of_set(const FileContents& empty,
 Result<std::vector<Summary>> read_all(const std::vector<std::string>& paths,
                                       const ReadOptions& options, bool keep_points) {
     std::vector<FileContents> files;
-    for (const std::string& path : expand_paths(paths)) {
+    for (const std::string& path : input::expand_paths(paths)) {
         auto file = read_path(path, options, keep_points);
         if (!file) return file.error();
         files.push_back(std::move(file).value());
@@ -151,4 +152,4 @@ Result<std::vector<Summary>> summarise(const std::vector<std::string>& files,
     return read_all(files, options, false);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

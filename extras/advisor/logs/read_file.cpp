@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 Error error_in_line(std::string message, std::uint64_t line = 0) {
@@ -42,16 +42,17 @@ bool has_length_field(std::string_view row) {
     for (auto at = row.find_first_of(separators); at < row.size();
          at = row.find_first_of(separators)) {
         row.remove_prefix(at + 1);
-        std::string_view field = trimmed(row.substr(0, row.find_first_of(separators)));
-        take(field, "\"");
-        if ((take_span(field) || take_decimal(field)) && (field.empty() || field == "\""))
+        std::string_view field = input::trimmed(row.substr(0, row.find_first_of(separators)));
+        input::take(field, "\"");
+        if ((input::take_span(field) || input::take_decimal(field)) &&
+            (field.empty() || field == "\""))
             return true;
     }
     return false;
 }
 
 bool is_header_of_table(std::string_view line) {
-    if (std::ranges::any_of(line, is_digit)) return false;
+    if (std::ranges::any_of(line, input::is_digit)) return false;
     for (std::string_view rest = line; !rest.empty();) {
         const std::string_view field = rest.substr(0, rest.find_first_of(",;\t|"));
         const table::Name name = table::understand_name(field);
@@ -65,9 +66,9 @@ constexpr std::string_view pattern_advice =
     "--pattern 'stalled for (\\d+ms)' reads lengths from any other log";
 
 bool matches_any_line(LinePattern& pattern, std::string_view beginning) {
-    LineSource source(beginning);
-    LogLines lines(source);
-    for (LogLine line; lines.next(line);)
+    input::LineSource source(beginning);
+    input::LogLines lines(source);
+    for (input::LogLine line; lines.next(line);)
         for (const std::string_view text : {line.text, line.raw})
             if (pattern.search(text) != LinePattern::Outcome::None) return true;
     return false;
@@ -83,13 +84,13 @@ struct Glance {
 
 Glance glance_at(std::string_view beginning) {
     Glance glance;
-    LineSource source(beginning);
-    LogLines lines(source);
-    for (LogLine line; glance.recognised == nullptr && lines.next(line);) {
+    input::LineSource source(beginning);
+    input::LogLines lines(source);
+    for (input::LogLine line; glance.recognised == nullptr && lines.next(line);) {
         glance.recognised = recognised_format(line.text);
         glance.has_source = !line.source.empty();
         glance.in_row = !glance.first_line.empty() && has_length_field(line.raw);
-        if (glance.first_line.empty()) glance.first_line = trimmed(line.raw).substr(0, 60);
+        if (glance.first_line.empty()) glance.first_line = input::trimmed(line.raw).substr(0, 60);
     }
     return glance;
 }
@@ -114,13 +115,15 @@ public:
     FileReader(const ReadOptions& options, bool keep_points)
         : options_(options), keep_points_(keep_points), stray_(options.pattern) {}
 
-    Result<FileContents> read(LineSource& source, std::uint64_t size) {
+    Result<FileContents> read(input::LineSource& source, std::uint64_t size) {
         if (auto error = choose_readers(source.beginning())) return *std::move(error);
-        if (whole_ && &whole_->entry() == &prometheus_range_format && size > limits::document)
+        if (whole_ && &whole_->entry() == &prometheus_range_format &&
+            size > input::limits::document)
             return error_in_line(answer_too_large);
-        LogLines lines(source);
-        for (LogLine line; lines.next(line);) {
-            if (glance_.first_line.empty()) glance_.first_line = trimmed(line.raw).substr(0, 60);
+        input::LogLines lines(source);
+        for (input::LogLine line; lines.next(line);) {
+            if (glance_.first_line.empty())
+                glance_.first_line = input::trimmed(line.raw).substr(0, 60);
             if (log_ && !log_->refused()) log_->take(line);
             if (raw_) line.text = line.raw;
             stray_.take(line);
@@ -171,14 +174,14 @@ private:
             (!glance_.has_source || entry != glance_.recognised)) {
             whole_.emplace(*entry, options_, keep_points_);
             raw_ = entry->may_be != nullptr &&
-                   (entry->may_be(beginning) || !entry->may_be(unwrapped(beginning)));
+                   (entry->may_be(beginning) || !entry->may_be(input::unwrapped(beginning)));
             return std::nullopt;
         }
         log_.emplace(chosen, options_, pattern_ ? &*pattern_ : nullptr, keep_points_);
         if (chosen == nullptr &&
             (entry == nullptr || entry == &election_format || glance_.in_row)) {
             raw_ = try_table(beginning);
-            if (!raw_ && !try_table(unwrapped(beginning)) && entry == nullptr)
+            if (!raw_ && !try_table(input::unwrapped(beginning)) && entry == nullptr)
                 beginning_ = beginning;
         }
         return std::nullopt;
@@ -217,7 +220,7 @@ private:
 
     /// Any field of a table may matter, and JSON is read as a whole. So neither may have stray
     /// bytes.
-    std::optional<Error> misencoded(const LineSource& source) const {
+    std::optional<Error> misencoded(const input::LineSource& source) const {
         if (!whole_ || stray_.first() == 0) return std::nullopt;
         const FormatEntry* const entry = &whole_->entry();
         if (entry == &prometheus_range_format)
@@ -228,17 +231,17 @@ private:
             stray_.first());
     }
 
-    std::string about_stray_line(const LineSource& source) const {
+    std::string about_stray_line(const input::LineSource& source) const {
         return fmt::format("line {}: {}", stray_.first(), source.not_utf8());
     }
 
     /// Names the encoding as a possible cause of the error.
-    Error with_encoding(Error error, const LineSource& source) const {
+    Error with_encoding(Error error, const input::LineSource& source) const {
         if (stray_.first() != 0) error.message += "; " + about_stray_line(source);
         return error;
     }
 
-    Result<FileContents> contents(const LineSource& source) {
+    Result<FileContents> contents(const input::LineSource& source) {
         FileContents file;
         if (whole_) file.parts.push_back(whole_->finish());
         const std::optional<Error> wrong_encoding = misencoded(source);
@@ -251,7 +254,7 @@ private:
                 return FileContents{"", {}, wrong_encoding};
             } else if (const auto& error = file.parts.front().sink.refused()) {
                 Error why = *error;
-                if (std::ranges::count_if(glance_.first_line, is_digit) >= 6)
+                if (std::ranges::count_if(glance_.first_line, input::is_digit) >= 6)
                     why.message += "; if this is a log, --pattern reads its lengths";
                 // The other files of a rotated set may show that this is no table.
                 return FileContents{"", {}, why};
@@ -291,7 +294,7 @@ private:
         const bool has_bad_rows = damaged != nullptr && &entry == &csv_format;
         if (why.empty() || damaged != nullptr)
             why = fmt::format("nothing was found in {} line{} of the format {}{}: {}",
-                              harness::grouped(lines), lines == 1 ? "" : "s", part.format,
+                              text::grouped(lines), lines == 1 ? "" : "s", part.format,
                               damaged == nullptr ? "" : ", except " + damaged->why,
                               has_bad_rows
                                   ? "correct them, or choose the column of lengths with --column"
@@ -301,7 +304,7 @@ private:
     }
 
     Error why_no_format(std::uint64_t lines) const {
-        const std::string first_line = harness::printable(glance_.first_line);
+        const std::string first_line = text::printable(glance_.first_line);
         if (const Skipped* damaged = log_ ? log_->damage() : nullptr)
             return error_in_line("found no known format, and " + damaged->why, damaged->first_line);
         if (pattern_)
@@ -334,8 +337,9 @@ private:
 
 }  // namespace
 
-Result<FileContents> read_log_file(const std::string& name, LineSource& source, std::uint64_t size,
-                                   const ReadOptions& options, bool keep_points) {
+Result<FileContents> read_log_file(const std::string& name, input::LineSource& source,
+                                   std::uint64_t size, const ReadOptions& options,
+                                   bool keep_points) {
     auto read = FileReader(options, keep_points).read(source, size);
     if (!read) {
         Error error = read.error();
@@ -349,4 +353,4 @@ Result<FileContents> read_log_file(const std::string& name, LineSource& source, 
     return read;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

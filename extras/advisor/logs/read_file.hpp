@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 struct FileContents {
     std::string name;
@@ -19,10 +19,11 @@ struct FileContents {
 
 /// Recognises the format of one file and reads it, in a single pass. `size` is for
 /// ReadOptions::progress.
-Result<FileContents> read_log_file(const std::string& name, LineSource& source, std::uint64_t size,
-                                   const ReadOptions& options, bool keep_points);
+Result<FileContents> read_log_file(const std::string& name, input::LineSource& source,
+                                   std::uint64_t size, const ReadOptions& options,
+                                   bool keep_points);
 
 /// Returns an error if an option had no effect on any file.
 std::optional<Error> unused_option(std::vector<FileFound>& parts, const ReadOptions& options);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 bool is_among(const FormatEntry& entry, std::initializer_list<const FormatEntry*> all) {
@@ -52,7 +52,7 @@ Reading::Reading(const FormatEntry& entry, const ReadOptions& options, bool keep
         sink_.keep_comparable_points();
 }
 
-Format::Line Reading::offer(const LogLine& line) {
+Format::Line Reading::offer(const input::LogLine& line) {
     Stamp received;
     if (line.has_year)
         received.wall = line.time;
@@ -64,11 +64,12 @@ Format::Line Reading::offer(const LogLine& line) {
     return format_->line(line.text, sink_);
 }
 
-void Reading::take(const LogLine& line) {
+void Reading::take(const input::LogLine& line) {
     sink_.begin_line(line.number);
     if (line.after_zeros) sink_.skip(lines_after_zeros);
-    if (lacks_journal_message(line.text)) return sink_.unreadable(journal_left_out);
-    if (line.text.empty() || offer(line) != Format::Line::Foreign || trimmed(line.text).empty())
+    if (input::lacks_journal_message(line.text)) return sink_.unreadable(journal_left_out);
+    if (line.text.empty() || offer(line) != Format::Line::Foreign ||
+        input::trimmed(line.text).empty())
         return;
     sink_.pass_over(line.text);
     const FormatEntry* other = recognised_format(line.text);
@@ -87,4 +88,4 @@ FileFound Reading::finish() {
     return {"", entry_->note.name, std::move(sink_)};
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 
 #include <memory>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Returns the format that a line must belong to, or null if several formats are possible.
 const FormatEntry* recognised_format(std::string_view line);
@@ -24,9 +24,9 @@ public:
     Reading(const FormatEntry& entry, const ReadOptions& options, bool keep_points,
             const LogTimes* times = nullptr);
 
-    Format::Line offer(const LogLine& line);
+    Format::Line offer(const input::LogLine& line);
     /// Like `offer`, but counts a line of no format, and refuses a line of another format.
-    void take(const LogLine& line);
+    void take(const input::LogLine& line);
     /// Call once, after the last line. The result's sink is empty if nothing was found.
     FileFound finish();
 
@@ -43,4 +43,4 @@ inline constexpr std::string_view foreign_lines = "lines that are not of this fo
 inline constexpr std::string_view lines_after_zeros =
     "lines that begin with zeros, because the file was cut while a program wrote to it";
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <map>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Elasticsearch checks once a second, and syslog has only whole seconds.
@@ -207,4 +207,4 @@ void PauseList::apply() const {
     points = std::move(kept);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// The pauses of one part, to compare them with those of another part.
 class PauseList {
@@ -55,4 +55,4 @@ private:
     std::vector<Pause> pauses_;  ///< ordered by their ends
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

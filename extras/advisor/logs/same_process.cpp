@@ -10,7 +10,7 @@
 #include <numeric>
 #include <tuple>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Evidence that two parts describe the same process. The first part has warnings.
@@ -125,11 +125,11 @@ private:
         if (!link.same_file) sink.note(fmt::format("counts as the same process as {}", other));
         if (axis(link.first).is_wall() && axis(link.second).is_wall() && shift.ns != 0)
             sink.note(fmt::format("the same pauses have times {} apart, so the zones differ",
-                                  harness::long_span_text({std::abs(shift.ns)})));
+                                  text::long_span_text({std::abs(shift.ns)})));
         const Duration threshold = parts_[link.first].found->none_below;
         if (!warns(link.second) && threshold.ns > 0)
             sink.note(fmt::format("the warnings add only pauses above {} to the collector's log",
-                                  harness::span_text(threshold)));
+                                  text::span_text(threshold)));
     }
 
     std::vector<Part> parts_;
@@ -153,4 +153,4 @@ std::vector<Track> merge_reports(const std::vector<Part>& parts) {
     return TrackBuilder(parts).build();
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// The part of a series that comes from one file, one process and one format.
 struct Part {
@@ -26,4 +26,4 @@ bool may_repeat_pauses(std::string_view format);
 /// stays in its part. The others are counted as skipped lines.
 std::vector<Track> merge_reports(const std::vector<Part>& parts);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Replaces each run of bytes outside ASCII by one byte, so that "µs" is the same in any code page.
@@ -29,8 +29,8 @@ StrayLines::StrayLines(const std::string& pattern) {
     blurred_.emplace(std::move(loose).value());
 }
 
-void StrayLines::take(const LogLine& line) {
-    if (is_utf8(line.text)) return;
+void StrayLines::take(const input::LogLine& line) {
+    if (text::is_utf8(line.text)) return;
     if (first_ == 0) first_ = line.number;
     if (first_missed_ == 0 && exact_ && blurred_ &&
         exact_->search(line.text) == LinePattern::Outcome::None &&
@@ -38,4 +38,4 @@ void StrayLines::take(const LogLine& line) {
         first_missed_ = line.number;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

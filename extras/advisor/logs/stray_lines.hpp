@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Notices the lines of a file that are not UTF-8. Logs often have a few, in messages that Lockstep
 /// does not need.
@@ -16,7 +16,7 @@ public:
     /// `pattern` is that of --pattern, or empty.
     explicit StrayLines(const std::string& pattern);
 
-    void take(const LogLine& line);
+    void take(const input::LogLine& line);
     /// The number of the first such line, or zero.
     std::uint64_t first() const { return first_; }
     /// The first such line that the pattern may have missed only because of its encoding, or zero.
@@ -29,4 +29,4 @@ private:
     std::uint64_t first_missed_ = 0;
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -3,18 +3,18 @@
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
-void add_account(Input& input, const data::Series& series) {
-    for (const data::Skipped& one : series.skipped) {
+void add_account(Input& input, const logs::Series& series) {
+    for (const logs::Skipped& one : series.skipped) {
         const std::string file = one.file < series.files.size() ? series.files[one.file] : "";
-        input.skipped.push_back({harness::printable(one.why), one.lines, harness::printable(file),
+        input.skipped.push_back({text::printable(one.why), one.lines, text::printable(file),
                                  one.first_line, one.unreadable});
     }
     if (series.none_below.ns > 0)
         input.notes.push_back("the log leaves out values shorter than " +
-                              harness::span_text(series.none_below));
-    for (const std::string& note : series.notes) input.notes.push_back(harness::printable(note));
+                              text::span_text(series.none_below));
+    for (const std::string& note : series.notes) input.notes.push_back(text::printable(note));
 }
 
 std::vector<AccountLine> account_lines(const Sweep& sweep) {
@@ -23,7 +23,7 @@ std::vector<AccountLine> account_lines(const Sweep& sweep) {
         for (const SkippedLines& one : input.skipped)
             lines.push_back({input.name, one.unreadable ? "unreadable" : "skipped",
                              fmt::format("{}: {}, first at {}:{}", one.why,
-                                         harness::grouped(one.lines), one.file, one.first_line),
+                                         text::grouped(one.lines), one.file, one.first_line),
                              input.kind()});
         for (const std::string& note : input.notes)
             lines.push_back({input.name, "note", note, input.kind()});
@@ -52,7 +52,7 @@ std::string unreadable_text(const Sweep& sweep) {
                 first = fmt::format("{}:{}", one.file, one.first_line);
     const std::string what = count == 1 ? fmt::format("1 value cannot be read ({})", first)
                                         : fmt::format("{} values cannot be read (first {})",
-                                                      harness::grouped(count), first);
+                                                      text::grouped(count), first);
     if (sweep.skip_unreadable)
         return what + ". With --skip-unreadable, the longest pause or outage may be missing.";
     return fmt::format(
@@ -61,4 +61,4 @@ std::string unreadable_text(const Sweep& sweep) {
         what);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,10 +7,10 @@
 #include <vector>
 
 /// Reports what the readers of the user's files left out or assumed.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Copies the skipped lines and the notes of the series.
-void add_account(Input& input, const data::Series& series);
+void add_account(Input& input, const logs::Series& series);
 
 struct AccountLine {
     std::string source;  ///< Input::name
@@ -27,4 +27,4 @@ bool withholds_advice(const Sweep& sweep);
 /// Says what the unreadable lines mean for the answer. Empty if there are none.
 std::string unreadable_text(const Sweep& sweep);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

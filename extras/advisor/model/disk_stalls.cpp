@@ -2,39 +2,39 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// A log of warnings has nothing but stalls.
-bool is_stalled_sync(const data::Series& syncs, Duration length) {
+bool is_stalled_sync(const logs::Series& syncs, Duration length) {
     return syncs.none_below.ns > 0 || length > longest_usual_sync;
 }
 
 /// A bucket counts as stalls by its middle. By its end, etcd's bucket from 0.512 to 1.024 s would.
-Duration middle_of(const data::Bucket& bucket) {
+Duration middle_of(const logs::Bucket& bucket) {
     return bucket.above / 2 + bucket.up_to / 2;
 }
 
 }  // namespace
 
-data::Series part_of_syncs(const data::Series& syncs, bool stalls) {
-    data::Series part = syncs;
-    std::erase_if(part.points, [&](const data::Point& point) {
+logs::Series part_of_syncs(const logs::Series& syncs, bool stalls) {
+    logs::Series part = syncs;
+    std::erase_if(part.points, [&](const logs::Point& point) {
         return is_stalled_sync(syncs, point.length) != stalls;
     });
-    std::erase_if(part.buckets, [&](const data::Bucket& bucket) {
+    std::erase_if(part.buckets, [&](const logs::Bucket& bucket) {
         return is_stalled_sync(syncs, middle_of(bucket)) != stalls;
     });
-    const auto is_filled = [](const data::Bucket& bucket) { return bucket.count > 0; };
+    const auto is_filled = [](const logs::Bucket& bucket) { return bucket.count > 0; };
     if (part.points.empty() && std::ranges::none_of(part.buckets, is_filled)) return {};
     return part;
 }
 
-std::uint64_t count_stalls(const data::Series& syncs) {
+std::uint64_t count_stalls(const logs::Series& syncs) {
     std::uint64_t count = 0;
-    for (const data::Point& point : syncs.points)
+    for (const logs::Point& point : syncs.points)
         if (is_stalled_sync(syncs, point.length)) ++count;
-    for (const data::Bucket& bucket : syncs.buckets)
+    for (const logs::Bucket& bucket : syncs.buckets)
         if (is_stalled_sync(syncs, middle_of(bucket))) count += bucket.count;
     return count;
 }
@@ -50,4 +50,4 @@ Conditions with_disk_stalls(Conditions world) {
     return world;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

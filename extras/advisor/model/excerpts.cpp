@@ -7,28 +7,29 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr Duration longest_ordinary_pause = seconds(1);
 
 /// Returns the factor by which the log became longer.
 double spread_incident(Source& source) {
-    data::Series& series = source.series;
+    logs::Series& series = source.series;
     if (!source.from_series() || source.rate_assumed || !covers_an_excerpt(series.observed))
         return 1;
-    return in_seconds(excerpt_recurs) / in_seconds(std::exchange(series.observed, excerpt_recurs));
+    return lease::in_seconds(excerpt_recurs) /
+           lease::in_seconds(std::exchange(series.observed, excerpt_recurs));
 }
 
-double ordinary_share_of(const data::Series& pauses) {
+double ordinary_share_of(const logs::Series& pauses) {
     double sum_s = 0;
-    for (const data::Point& point : pauses.points)
-        if (point.length <= longest_ordinary_pause) sum_s += in_seconds(point.length);
-    for (const data::Bucket& bucket : pauses.buckets)
+    for (const logs::Point& point : pauses.points)
+        if (point.length <= longest_ordinary_pause) sum_s += lease::in_seconds(point.length);
+    for (const logs::Bucket& bucket : pauses.buckets)
         if (bucket.up_to <= longest_ordinary_pause)
-            sum_s +=
-                in_seconds(bucket.above + bucket.up_to) / 2 * static_cast<double>(bucket.count);
-    return sum_s / in_seconds(pauses.observed);
+            sum_s += lease::in_seconds(bucket.above + bucket.up_to) / 2 *
+                     static_cast<double>(bucket.count);
+    return sum_s / lease::in_seconds(pauses.observed);
 }
 
 }  // namespace
@@ -46,26 +47,26 @@ bool may_be_one_incident(const Input& input) {
     return input.kind() != Input::Kind::RoundTrips && input.count > 0;
 }
 
-data::Series take_slow_answers(data::Series& trips) {
+logs::Series take_slow_answers(logs::Series& trips) {
     // In the simulation, each value of a list without times lasts for one slot.
     const Duration observed = trips.observed.ns > 0
                                   ? trips.observed
                                   : Lengths::slot * static_cast<std::int64_t>(trips.points.size());
     if (!covers_an_excerpt(observed) || count_stalls(trips) == 0) return {};
-    data::Series outages = part_of_syncs(trips, true);
-    outages.measure = data::Measure::Outage;
+    logs::Series outages = part_of_syncs(trips, true);
+    outages.measure = logs::Measure::Outage;
     outages.observed = observed;
     outages.skipped.clear();  // the round trips keep the account
     outages.notes.clear();
     outages.points.clear();
     bool follows_slow = false;
-    for (const data::Point& point : trips.points) {
+    for (const logs::Point& point : trips.points) {
         const bool is_slow = trips.none_below.ns > 0 || point.length > longest_usual_sync;
         if (is_slow && !follows_slow) outages.points.push_back(point);
         if (is_slow && point.length > outages.points.back().length) outages.points.back() = point;
         follows_slow = is_slow;
     }
-    data::Series usual = part_of_syncs(trips, false);
+    logs::Series usual = part_of_syncs(trips, false);
     trips.points = std::move(usual.points);
     trips.buckets = std::move(usual.buckets);
     trips.observed = observed;
@@ -96,4 +97,4 @@ void Excerpts::correct(Figures& figures) const {
     share.data = {std::min(share.data.low, share.value), 1};
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -6,7 +6,7 @@
 
 /// A log of less than a day is an excerpt. It was often cut out because of the incident in it, so
 /// it shows how long stops can be, but not how often they come.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// The events of an excerpt are assumed to come once in this time.
 inline constexpr Duration excerpt_recurs = seconds(std::int64_t{30} * 86'400);
@@ -20,7 +20,7 @@ bool may_be_one_incident(const Input& input);
 
 /// If `trips` is an excerpt, takes the answers out of it that are as slow as a stalled sync, and
 /// returns them as outages. Slow answers in a row are one outage, as long as the slowest of them.
-data::Series take_slow_answers(data::Series& trips);
+logs::Series take_slow_answers(logs::Series& trips);
 
 /// The world in which the incidents of excerpts come once a month.
 class Excerpts {
@@ -41,4 +41,4 @@ private:
     double ordinary_share_ = 0;   ///< of the time, in the short pauses of a log that became longer
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Returns the mean round trip.
 Duration usual_answer(const Conditions& world);
@@ -16,7 +16,7 @@ Duration recovery_from_pause(const Conditions& world);
 /// Returns how often an assumed stop begins in a month. Stops that fill the month overlap.
 double assumed_stops_a_month(const Source& source);
 /// Returns the longest pause in seconds that costs no lease, whenever it comes.
-double pause_borne_s(const Setting& setting, Ppm drift, Duration answer);
+double pause_borne_s(const lease::Setting& setting, Ppm drift, Duration answer);
 
 /// Computes in closed form what a choice needs to know about a setting. This takes microseconds, so
 /// a search can try thousands of settings. It leaves out slow answers, and outages that prolong a
@@ -26,7 +26,7 @@ public:
     /// `retry_every` is the client's. Outages with less than half of it between them count as one.
     Expectation(const Conditions& world, Duration retry_every);
 
-    Expected of(const Setting& setting) const;
+    Expected of(const lease::Setting& setting) const;
 
 private:
     /// Stops whose lengths are evenly spread over a range.
@@ -44,4 +44,4 @@ private:
     std::vector<Stops> outages_;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

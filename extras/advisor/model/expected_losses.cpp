@@ -10,7 +10,7 @@
 #include <cmath>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// The losses of the events in one log.
@@ -30,7 +30,7 @@ struct LoggedLosses {
 };
 
 /// Stops that are at most `bridged` apart count as one, because no renewal fits between them.
-LoggedLosses losses_in_order(const std::vector<data::Point>& points, const Tolerance& tolerance,
+LoggedLosses losses_in_order(const std::vector<logs::Point>& points, const Tolerance& tolerance,
                              Duration bridged, FatalStops& fatal) {
     constexpr std::int64_t hour_ns = seconds(3'600).ns;
     LoggedLosses losses;
@@ -40,8 +40,8 @@ LoggedLosses losses_in_order(const std::vector<data::Point>& points, const Toler
         Duration until = from;
         for (; i < points.size() && points[i].at <= until + bridged; ++i)
             until = std::max(until, points[i].at + points[i].length);
-        const double chance = tolerance.chance(in_seconds(until - from));
-        fatal.add(in_seconds(until - from), chance);
+        const double chance = tolerance.chance(lease::in_seconds(until - from));
+        fatal.add(lease::in_seconds(until - from), chance);
         in_hour += chance;
         if (i == points.size() || points[i].at.ns / hour_ns != from.ns / hour_ns)
             losses.add(std::exchange(in_hour, 0));
@@ -60,22 +60,22 @@ void add_range(FatalStops& fatal, const Tolerance& tolerance, double shortest, d
     }
 }
 
-LoggedLosses losses_in(const data::Series& series, const Tolerance& tolerance, Duration bridged,
+LoggedLosses losses_in(const logs::Series& series, const Tolerance& tolerance, Duration bridged,
                        FatalStops& fatal) {
     if (series.timed && !series.points.empty())
         return losses_in_order(series.points, tolerance, bridged, fatal);
     LoggedLosses losses;
-    for (const data::Point& point : series.points) {
-        const double chance = tolerance.chance(in_seconds(point.length));
-        fatal.add(in_seconds(point.length), chance);
+    for (const logs::Point& point : series.points) {
+        const double chance = tolerance.chance(lease::in_seconds(point.length));
+        fatal.add(lease::in_seconds(point.length), chance);
         losses.add(chance);
     }
-    for (const data::Bucket& bucket : series.buckets) {
+    for (const logs::Bucket& bucket : series.buckets) {
         if (bucket.count == 0) continue;
         const bool open = bucket.up_to == Duration::max();
-        const double longest = in_seconds(open ? bucket.above : bucket.up_to);
-        const double chance = tolerance.chance(in_seconds(bucket.above), longest);
-        add_range(fatal, tolerance, in_seconds(bucket.above), longest,
+        const double longest = lease::in_seconds(open ? bucket.above : bucket.up_to);
+        const double chance = tolerance.chance(lease::in_seconds(bucket.above), longest);
+        add_range(fatal, tolerance, lease::in_seconds(bucket.above), longest,
                   static_cast<double>(bucket.count));
         losses.add(chance, static_cast<double>(bucket.count));
         if (open) losses.open += (1 - chance) * static_cast<double>(bucket.count);
@@ -91,25 +91,27 @@ struct MonthlyEffects {
 
 /// Returns the expected number of lease expiries per month from all pauses and outages. Leaves the
 /// confidence interval `simulation` of the result empty, for the caller to fill in.
-Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyEffects& effects) {
+Figure losses_by_stops(const lease::Setting& setting, const Conditions& world,
+                       MonthlyEffects& effects) {
     const Duration answer = usual_answer(world);
     double assumed = 0;
     LoggedLosses logged{.largest = 0};
     for (const auto& [kind, source] : stop_parts(world)) {
         const Tolerance tolerance(setting, kind, world.drift, answer);
-        const data::Series& series = source->series;
+        const logs::Series& series = source->series;
         FatalStops fatal(setting, kind);
         if (series.observed.ns <= 0) {
-            add_range(fatal, tolerance, in_seconds(source->shortest), in_seconds(source->longest),
-                      assumed_stops_a_month(*source));
+            add_range(fatal, tolerance, lease::in_seconds(source->shortest),
+                      lease::in_seconds(source->longest), assumed_stops_a_month(*source));
             effects.assumed.add(fatal.effects(world, answer), 1);
             assumed += assumed_stops_a_month(*source) *
-                       tolerance.chance(in_seconds(source->shortest), in_seconds(source->longest));
+                       tolerance.chance(lease::in_seconds(source->shortest),
+                                        lease::in_seconds(source->longest));
             continue;
         }
         const LoggedLosses losses = losses_in(
             series, tolerance, kind == Harm::Kind::Pause ? answer : setting.retry_every / 2, fatal);
-        const double months = in_months(series.observed);
+        const double months = lease::in_months(series.observed);
         (source->rate_assumed ? effects.assumed : effects.logged)
             .add(fatal.effects(world, answer), 1 / months);
         logged.open += losses.open / months;
@@ -121,9 +123,9 @@ Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyE
         logged.squares += losses.squares / (months * months);
         logged.largest = std::max(logged.largest, losses.largest / months);
     }
-    const Interval data = logged.largest > 0
-                              ? weighted_interval(logged.sum, logged.squares, logged.largest)
-                              : Interval{};
+    const lease::Interval data =
+        logged.largest > 0 ? lease::weighted_interval(logged.sum, logged.squares, logged.largest)
+                           : lease::Interval{};
     return {
         assumed + logged.sum, {}, {assumed + data.low, assumed + data.high + logged.open}, assumed};
 }
@@ -131,18 +133,18 @@ Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyE
 /// The simulation repeats a log many times. If the log begins and ends with an outage, the last one
 /// runs into the first, and makes a long outage that never happened. Returns the most losses a
 /// month that this can add.
-double losses_at_seams(const Setting& setting, const Conditions& world) {
+double losses_at_seams(const lease::Setting& setting, const Conditions& world) {
     double losses = 0;
     for (const auto& [kind, source] : stop_sources(world)) {
-        const data::Series& series = source->series;
+        const logs::Series& series = source->series;
         if (!series.timed || series.points.size() < 2) continue;
-        const data::Point& first = series.points.front();
-        const data::Point& last = series.points.back();
+        const logs::Point& first = series.points.front();
+        const logs::Point& last = series.points.back();
         const Duration joined = series.observed - last.at + first.at + first.length;
         const Duration between = joined - last.length - first.length;
         if (between < setting.renew_every &&
-            Tolerance(setting, kind, world.drift).chance(in_seconds(joined)) > 0)
-            losses += 1 / in_months(series.observed);
+            Tolerance(setting, kind, world.drift).chance(lease::in_seconds(joined)) > 0)
+            losses += 1 / lease::in_months(series.observed);
     }
     return losses;
 }
@@ -153,7 +155,8 @@ double share_in_whole_rounds(const Conditions& world, Duration simulated) {
     double share = 1;
     for (const auto& [kind, source] : stop_sources(world)) {
         if (!source->series.timed || source->series.observed.ns <= 0) continue;
-        const double rounds = in_seconds(simulated) / in_seconds(source->series.observed);
+        const double rounds =
+            lease::in_seconds(simulated) / lease::in_seconds(source->series.observed);
         share = std::min(share, std::floor(rounds) / rounds);
     }
     return share;
@@ -175,9 +178,10 @@ Figure effect_figure(const Figure& losses, double assumed, double logged, double
     const double value = assumed + logged;
     const double logged_losses = losses.value - losses.assumed;
     const double per_loss = logged > 0 && logged_losses > 0 ? logged / logged_losses : 0;
-    const auto widened = [&](const Interval& of_losses) {
-        return Interval{std::max(value - (losses.value - of_losses.low) * per_loss, 0.0),
-                        value + (of_losses.high - losses.value) * std::max(per_loss, unseen)};
+    const auto widened = [&](const lease::Interval& of_losses) {
+        return lease::Interval{
+            std::max(value - (losses.value - of_losses.low) * per_loss, 0.0),
+            value + (of_losses.high - losses.value) * std::max(per_loss, unseen)};
     };
     return {value, widened(losses.simulation), widened(losses.data), assumed};
 }
@@ -190,14 +194,14 @@ void replace_effects(SettingResult& result, const MonthlyEffects& effects) {
     constexpr double months_a_year = 365.0 / 30;
     f.double_belief = effect_figure(f.losses, assumed.double_belief_s * months_a_year,
                                     logged.double_belief_s * months_a_year,
-                                    in_seconds(result.setting.lease) * months_a_year);
+                                    lease::in_seconds(result.setting.lease) * months_a_year);
 }
 
 }  // namespace
 
 void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions) {
-    const Setting& setting = result.setting;
-    const double months = in_months(result.simulated);
+    const lease::Setting& setting = result.setting;
+    const double months = lease::in_months(result.simulated);
     const auto slow = static_cast<std::uint64_t>(
         std::ranges::count(raw.losses, Harm::Kind::RoundTrip, &Loss::kind));
     MonthlyEffects effects;
@@ -212,7 +216,7 @@ void expect_losses(SettingResult& result, const RawResult& raw, const Conditions
         return;
     const Duration slowest = longest_of(conditions.round_trip) + longest_of(conditions.disk);
     const bool may_be_slow = slow > 0 || slowest + setting.renew_every >= setting.believes_for();
-    const Interval count = may_be_slow ? poisson_interval(slow) : Interval{};
+    const lease::Interval count = may_be_slow ? lease::poisson_interval(slow) : lease::Interval{};
     losses.simulation = {losses.value + count.low / months, losses.value + count.high / months};
     for (double* part : {&losses.value, &losses.data.low, &losses.data.high, &losses.assumed})
         *part += static_cast<double>(slow) / months;
@@ -232,7 +236,7 @@ void limit_to_possible(SettingResult& result) {
     Figures& f = result.figures;
     // Each loss comes after a whole deadline or lease without a renewal.
     const double most_losses =
-        1 / in_months(std::min(result.setting.believes_for(), result.setting.lease));
+        1 / lease::in_months(std::min(result.setting.believes_for(), result.setting.lease));
     for (Figure* figure : {&f.losses, &f.stood_down, &f.taken_over}) limit(*figure, most_losses);
     limit(f.double_belief, 365 * 86'400.0);
 }
@@ -242,4 +246,4 @@ void use_counted_losses(SettingResult& result) {
         replace_losses(result.figures, *counted);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

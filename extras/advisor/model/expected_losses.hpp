@@ -3,7 +3,7 @@
 #include "extras/advisor/model/raw_result.hpp"
 #include "extras/advisor/model/sweep.hpp"
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Replaces the simulated count of lease expiries by a computed expected value, which does not
 /// depend on the seed. Call this function after fill_in().
@@ -25,4 +25,4 @@ void limit_to_possible(SettingResult& result);
 /// for their effects stay as they are.
 void use_counted_losses(SettingResult& result);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

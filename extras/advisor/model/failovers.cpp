@@ -7,14 +7,14 @@
 #include <stdexcept>
 #include <variant>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr Duration hour = seconds(3'600);
 
 }  // namespace
 
-scenario::Scenario whole_cluster(const Setting& setting, const Conditions& conditions) {
+scenario::Scenario whole_cluster(const lease::Setting& setting, const Conditions& conditions) {
     scenario::Scenario s;
     s.name = "lease";
     s.cluster.servers = 3;
@@ -56,13 +56,13 @@ harness::Outcome run_cluster(const scenario::Scenario& s, std::uint64_t seed) {
     return outcome;
 }
 
-data::Series measure_failovers(std::uint64_t seed, std::size_t count) {
+logs::Series measure_failovers(std::uint64_t seed, std::size_t count) {
     constexpr std::size_t a_run = 50;
-    data::Series series;
-    series.measure = data::Measure::Outage;
+    logs::Series series;
+    series.measure = logs::Measure::Outage;
     series.format = "simulated failovers";
     series.files = {"simulated failovers"};
-    Setting setting;
+    lease::Setting setting;
     scenario::Scenario s = whole_cluster(setting, Conditions());
     for (std::size_t i = 0; i < a_run; ++i)
         s.faults.push_back(fault_at(sim::FaultKind::CrashKill, "leader",
@@ -96,4 +96,4 @@ data::Series measure_failovers(std::uint64_t seed, std::size_t count) {
     return series;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,15 +7,15 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr std::int64_t full_rate = 1'000'000;
 
 }  // namespace
 
-FastForward::FastForward(const Setting& setting, const Conditions& conditions, std::uint64_t seed,
-                         Duration bin)
+FastForward::FastForward(const lease::Setting& setting, const Conditions& conditions,
+                         std::uint64_t seed, Duration bin)
     : prng_(hash_words(seed, hash_name("fast-forward"))),
       clock_rate_(full_rate - conditions.drift.value),
       bin_(bin) {
@@ -134,4 +134,4 @@ void FastForward::add_to(Bin& bin, std::size_t number) const {
     bin.without_holder += bins_[number].without_holder;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -8,7 +8,7 @@
 #include <deque>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Computes renewals that cannot fail, which is much faster than simulating their messages.
 ///
@@ -17,7 +17,7 @@ namespace lockstep::lease {
 /// event meets the holder at each point of its interval as often as in a simulation of every step.
 class FastForward {
 public:
-    FastForward(const Setting& setting, const Conditions& conditions, std::uint64_t seed,
+    FastForward(const lease::Setting& setting, const Conditions& conditions, std::uint64_t seed,
                 Duration bin);
 
     /// False if an answer can be so slow that the client loses its lease, or if more than about one
@@ -66,4 +66,4 @@ private:
     std::vector<Bin> bins_;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -11,7 +11,7 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr double month = 30 * 86'400.0;  // seconds
@@ -33,15 +33,15 @@ using Effect = double (*)(const Loss&);
 /// Computes data intervals from the weights of stops. fill_in() in the header explains the method.
 class Weights {
 public:
-    Weights(const Setting& setting, const RawResult& raw, const Conditions& conditions,
+    Weights(const lease::Setting& setting, const RawResult& raw, const Conditions& conditions,
             double unseen)
         : setting_(setting), raw_(raw), conditions_(conditions), unseen_(unseen) {}
 
     /// Returns the data interval of a rate per second, or just the value if nothing was measured.
     /// `with_lucky`: see add_lucky(). `assumed_part` receives the part of the rate that comes from
     /// assumed sources.
-    Interval interval(Effect effect, double value, double* assumed_part = nullptr,
-                      bool with_lucky = false) const {
+    lease::Interval interval(Effect effect, double value, double* assumed_part = nullptr,
+                             bool with_lucky = false) const {
         double assumed = 0;
         double sum = 0;
         double squares = 0;
@@ -58,7 +58,7 @@ public:
                 assumed += it->second / span();
             by_index.erase(first_assumed, by_index.end());
             if (!measured(source)) continue;
-            const double observed = in_seconds(source->series.observed);
+            const double observed = lease::in_seconds(source->series.observed);
             double largest = unseen_;
             if (with_lucky) add_lucky(kind, source->series, by_index);
             const auto [s, q] = sums(k, source->series, by_index, largest);
@@ -68,15 +68,17 @@ public:
         }
         if (assumed_part != nullptr) *assumed_part = assumed;
         if (unseen <= 0) return {value, value};
-        const Interval weighted = weighted_interval(sum, squares, unseen);
+        const lease::Interval weighted = lease::weighted_interval(sum, squares, unseen);
         return {std::min(value, assumed + weighted.low), std::max(value, assumed + weighted.high)};
     }
 
 private:
-    double span() const { return in_seconds(raw_.bin) * static_cast<double>(raw_.bins.size()); }
+    double span() const {
+        return lease::in_seconds(raw_.bin) * static_cast<double>(raw_.bins.size());
+    }
 
     /// Returns the sum of the weights in the observed time, and the sum of their squares.
-    std::pair<double, double> sums(std::size_t kind, const data::Series& series,
+    std::pair<double, double> sums(std::size_t kind, const logs::Series& series,
                                    const std::map<std::uint32_t, double>& effects,
                                    double& largest) const {
         constexpr std::int64_t hour = 3'600'000'000'000;
@@ -105,7 +107,7 @@ private:
 
     /// A stop that is long enough to cost a lease, but did not in n tries, may have been lucky.
     /// Laplace's rule of succession gives it a chance of 1 / (n + 2).
-    void add_lucky(Harm::Kind kind, const data::Series& series,
+    void add_lucky(Harm::Kind kind, const logs::Series& series,
                    std::map<std::uint32_t, double>& effects) const {
         const Duration borne = kind == Harm::Kind::Pause
                                    ? setting_.stops_working_after() - setting_.renew_every
@@ -120,8 +122,8 @@ private:
 
     /// In a short span, some stops of the log do not happen. The result is the factor by which the
     /// others must count more.
-    double not_all(const data::Series& series, const std::vector<std::uint32_t>& happened) const {
-        if (series.timed) return std::max(1.0, in_seconds(series.observed) / span());
+    double not_all(const logs::Series& series, const std::vector<std::uint32_t>& happened) const {
+        if (series.timed) return std::max(1.0, lease::in_seconds(series.observed) / span());
         const auto logged = std::min(std::ssize(happened), std::ssize(series.points));
         const auto some = std::count_if(happened.begin(), happened.begin() + logged,
                                         [](std::uint32_t n) { return n > 0; });
@@ -129,7 +131,7 @@ private:
                static_cast<double>(std::max<std::ptrdiff_t>(some, 1));
     }
 
-    const Setting& setting_;
+    const lease::Setting& setting_;
     const RawResult& raw_;
     const Conditions& conditions_;
     const double unseen_;
@@ -153,7 +155,7 @@ std::vector<double> each_bin(const RawResult& raw, Of of) {
     return mapped(raw.bins, [&](const Bin& bin) -> double { return of(bin); });
 }
 
-Interval scaled(Interval interval, double by) {
+lease::Interval scaled(lease::Interval interval, double by) {
     return {interval.low * by, interval.high * by};
 }
 
@@ -162,41 +164,43 @@ Figure count_figure(const RawResult& raw, const Weights& weights, std::uint64_t 
                     Effect effect) {
     const auto values = each_bin(
         raw, [counted](const Bin& bin) { return static_cast<double>(bin.counts.*counted); });
-    const double span = in_seconds(raw.bin) * static_cast<double>(values.size());
+    const double span = lease::in_seconds(raw.bin) * static_cast<double>(values.size());
     std::uint64_t count = 0;
     for (const Bin& bin : raw.bins) count += bin.counts.*counted;
     const double rate = static_cast<double>(count) / span;
     // Batch means say nothing about small counts.
-    const Interval luck = count < 30
-                              ? scaled(poisson_interval(count), 1 / span)
-                              : scaled(mean_interval(by_day(raw, values)), 1 / in_seconds(raw.bin));
+    const lease::Interval luck = count < 30 ? scaled(lease::poisson_interval(count), 1 / span)
+                                            : scaled(lease::mean_interval(by_day(raw, values)),
+                                                     1 / lease::in_seconds(raw.bin));
     double assumed = 0;
     // If a holder survived a stop, nobody knows whether another client would have taken over. So
     // only the holder's own losses include lucky stops.
     const bool of_holder = counted == &Counts::losses || counted == &Counts::stood_down;
-    const Interval data = weights.interval(effect, rate, &assumed, of_holder);
+    const lease::Interval data = weights.interval(effect, rate, &assumed, of_holder);
     return {rate * month, scaled(luck, month), scaled(data, month), assumed * month};
 }
 
 Figure belief_figure(const RawResult& raw, const Weights& weights) {
-    const auto values = each_bin(raw, [](const Bin& bin) { return in_seconds(bin.double_belief); });
-    const double bin = in_seconds(raw.bin);
-    const double rate = mean(values) / bin;
-    Interval luck = scaled(mean_interval(by_day(raw, values)), 1 / bin);
+    const auto values =
+        each_bin(raw, [](const Bin& bin) { return lease::in_seconds(bin.double_belief); });
+    const double bin = lease::in_seconds(raw.bin);
+    const double rate = lease::mean(values) / bin;
+    lease::Interval luck = scaled(lease::mean_interval(by_day(raw, values)), 1 / bin);
     // If there was no double belief in the simulation, it is rare, but nobody knows how long it may
     // last.
-    if (rate == 0) luck.high = unbounded;
-    const Interval data =
-        weights.interval([](const Loss& loss) { return in_seconds(loss.double_belief); }, rate);
+    if (rate == 0) luck.high = lease::unbounded;
+    const lease::Interval data = weights.interval(
+        [](const Loss& loss) { return lease::in_seconds(loss.double_belief); }, rate);
     return {rate * year, scaled(luck, year), scaled(data, year)};
 }
 
 /// The figure of a mean over all bins.
 Figure mean_figure(const RawResult& raw, const Resampling& resampling,
                    const std::vector<double>& values, double by) {
-    const double m = mean(values);
-    const Interval data = resampling.measured() ? resampling.of_mean(values) : Interval{m, m};
-    return {m * by, scaled(mean_interval(by_day(raw, values)), by), scaled(data, by)};
+    const double m = lease::mean(values);
+    const lease::Interval data =
+        resampling.measured() ? resampling.of_mean(values) : lease::Interval{m, m};
+    return {m * by, scaled(lease::mean_interval(by_day(raw, values)), by), scaled(data, by)};
 }
 
 struct Quantiles {
@@ -206,21 +210,21 @@ struct Quantiles {
 Quantiles quantiles(std::vector<Takeover> samples, const Resampling& resampling) {
     std::ranges::stable_sort(samples, {}, &Takeover::takes);
     std::vector<double> sorted;
-    for (const Takeover& sample : samples) sorted.push_back(in_seconds(sample.takes));
+    for (const Takeover& sample : samples) sorted.push_back(lease::in_seconds(sample.takes));
     if (sorted.empty()) {
-        const Figure nothing{0, {0, unbounded}, {0, unbounded}};
+        const Figure nothing{0, {0, lease::unbounded}, {0, lease::unbounded}};
         return {nothing, nothing, nothing, nothing};
     }
     const auto at = [&](double p) {
-        const double value = quantile(sorted, p);
-        const Interval data =
-            resampling.measured() ? resampling.of_quantile(samples, p) : Interval{value, value};
-        return Figure{value, quantile_interval(sorted, p), data};
+        const double value = lease::quantile(sorted, p);
+        const lease::Interval data = resampling.measured() ? resampling.of_quantile(samples, p)
+                                                           : lease::Interval{value, value};
+        return Figure{value, lease::quantile_interval(sorted, p), data};
     };
-    const double m = mean(sorted);
-    Quantiles made{{m, mean_interval(sorted), {m, m}}, at(0.5), at(0.99), {}};
+    const double m = lease::mean(sorted);
+    Quantiles made{{m, lease::mean_interval(sorted), {m, m}}, at(0.5), at(0.99), {}};
     const double worst = sorted.back();
-    made.worst = {worst, {worst, unbounded}, {worst, unbounded}};
+    made.worst = {worst, {worst, lease::unbounded}, {worst, lease::unbounded}};
     return made;
 }
 
@@ -238,7 +242,7 @@ std::vector<Harm> harms_of(const RawResult& raw, const Conditions& conditions) {
         if (loss.kind != Harm::Kind::RoundTrip)
             harm.times = raw.happened[static_cast<std::size_t>(loss.kind)][loss.index];
         if (!known || source->series.points.empty()) continue;
-        const data::Point& point = source->series.points[loss.index];
+        const logs::Point& point = source->series.points[loss.index];
         harm.where = place_of(source->series, point);
         harm.length = point.length;
     }
@@ -283,11 +287,11 @@ Counts total(const RawResult& raw) {
 /// The client sends a renewal, and repeats it after every `retry_every`. The last attempt before
 /// the deadline is the last that can save the lease. The worst outage begins just before the first
 /// attempt. It must be over before the last attempt, which jitter may bring forward.
-Duration outage_borne(const Setting& setting) {
+Duration outage_borne(const lease::Setting& setting) {
     return outage_borne(setting, {});
 }
 
-Duration outage_borne(const Setting& setting, Duration round_trip) {
+Duration outage_borne(const lease::Setting& setting, Duration round_trip) {
     // A known system's client goes on with its attempts during the grace.
     const Duration tries_for =
         setting.system.empty() ? setting.stops_working_after() : setting.believes_for();
@@ -295,7 +299,7 @@ Duration outage_borne(const Setting& setting, Duration round_trip) {
     // Subtract three round trips: one for the last renewal before the outage, one to reconnect
     // after the outage, and one to renew again.
     const std::int64_t room = (tries_for - setting.renew_every - round_trip * 3).ns;
-    const std::int64_t retry = waiting_for_answers(setting, round_trip).retry_every.ns;
+    const std::int64_t retry = lease::waiting_for_answers(setting, round_trip).retry_every.ns;
     if (room <= 0) return {};
     // With slow round trips, the times of the retries are unpredictable. Assume the worst case: an
     // attempt fails just before the outage ends, which wastes one retry interval.
@@ -310,7 +314,7 @@ Duration outage_borne(const Setting& setting, Duration round_trip) {
 
 void fill_in(SettingResult& result, const RawResult& raw, const Conditions& conditions,
              std::uint64_t seed) {
-    const Setting& setting = result.setting;
+    const lease::Setting& setting = result.setting;
     result.counts = total(raw);
     result.simulated = raw.bin * static_cast<std::int64_t>(raw.bins.size());
     result.harms = harms_of(raw, conditions);
@@ -331,7 +335,7 @@ void fill_in(SettingResult& result, const RawResult& raw, const Conditions& cond
     });
     // A stop that was not seen is assumed to cause double belief for the length of one lease.
     f.double_belief =
-        belief_figure(raw, Weights(setting, raw, conditions, in_seconds(setting.lease)));
+        belief_figure(raw, Weights(setting, raw, conditions, lease::in_seconds(setting.lease)));
     const Quantiles crashes = quantiles(raw.crashes, resampling);
     f.crash_mean = crashes.mean;
     f.crash_p50 = crashes.p50;
@@ -342,20 +346,20 @@ void fill_in(SettingResult& result, const RawResult& raw, const Conditions& cond
     f.release_p99 = releases.p99;
     f.release_worst = releases.worst;
     f.failover_adds = quantiles(raw.failovers, resampling).mean;
-    const double bin = in_seconds(raw.bin);
+    const double bin = lease::in_seconds(raw.bin);
     f.without_holder = mean_figure(
-        raw, resampling, each_bin(raw, [](const Bin& b) { return in_seconds(b.without_holder); }),
-        1 / bin);
+        raw, resampling,
+        each_bin(raw, [](const Bin& b) { return lease::in_seconds(b.without_holder); }), 1 / bin);
     f.renewals = mean_figure(
         raw, resampling,
         each_bin(raw, [](const Bin& b) { return static_cast<double>(b.counts.renewals); }),
         1'000 / bin);
-    const RoundTrips round_trips = round_trips_of(conditions);
-    const Skew skew = skew_survived(setting, round_trips.slow);
+    const lease::RoundTrips round_trips = round_trips_of(conditions);
+    const lease::Skew skew = lease::skew_survived(setting, round_trips.slow);
     f.skew_ratio = skew.ratio;
     f.skew = skew.time;
     f.outage_borne = outage_borne(setting, round_trips.slow);
     f.pause_borne_s = pause_borne_s(setting, conditions.drift, recovery_from_pause(conditions));
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

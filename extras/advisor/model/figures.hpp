@@ -3,7 +3,7 @@
 #include "extras/advisor/model/raw_result.hpp"
 #include "extras/advisor/model/sweep.hpp"
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Computes the counts, the figures and the causes of losses for one setting.
 ///
@@ -25,8 +25,8 @@ void fill_in(SettingResult& result, const RawResult& raw, const Conditions& cond
 
 /// Returns the longest outage of the service that costs no lease, whenever it comes. Measured round
 /// trips are not considered.
-Duration outage_borne(const Setting& setting);
+Duration outage_borne(const lease::Setting& setting);
 /// Returns the longest outage that the holder survives if each request takes `round_trip`.
-Duration outage_borne(const Setting& setting, Duration round_trip);
+Duration outage_borne(const lease::Setting& setting, Duration round_trip);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

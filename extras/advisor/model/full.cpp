@@ -12,7 +12,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr Duration one_run = seconds(3'600);
@@ -41,7 +41,7 @@ std::vector<Occurrence> add_faults(Stream& stream, sim::SimTime begins, scenario
 /// Sets the cause of each new loss: the longest recent stop. The new losses begin at position
 /// `from`.
 void set_causes(RawResult& raw, std::size_t from, const std::vector<Occurrence>& pauses,
-                const Setting& setting) {
+                const lease::Setting& setting) {
     auto& happened = raw.happened[static_cast<std::size_t>(Harm::Kind::Pause)];
     for (const Occurrence& pause : pauses) {
         if (happened.size() <= pause.index) happened.resize(pause.index + 1);
@@ -63,8 +63,8 @@ void set_causes(RawResult& raw, std::size_t from, const std::vector<Occurrence>&
 
 }  // namespace
 
-std::string why_not_full(const Setting& setting, const Conditions& conditions) {
-    const Setting usual;
+std::string why_not_full(const lease::Setting& setting, const Conditions& conditions) {
+    const lease::Setting usual;
     if (setting.retry_every != usual.retry_every || setting.jitter_percent != usual.jitter_percent)
         return "the whole cluster retries every 500 ms, with a jitter of 10%";
     if (setting.poll_every.ns > 0) return "the whole cluster tells its waiters";
@@ -81,8 +81,8 @@ std::string why_not_full(const Setting& setting, const Conditions& conditions) {
     return "";
 }
 
-RawResult simulate_full(const Setting& setting, const Conditions& conditions, std::uint64_t seed,
-                        Duration span, const std::function<bool()>& go_on) {
+RawResult simulate_full(const lease::Setting& setting, const Conditions& conditions,
+                        std::uint64_t seed, Duration span, const std::function<bool()>& go_on) {
     const auto stream = [seed](const char* name) { return hash_words(seed, hash_name(name)); };
     Stream streams[] = {
         {{conditions.pauses, stream("pauses"), setting.lease / 1'000},
@@ -116,4 +116,4 @@ RawResult simulate_full(const Setting& setting, const Conditions& conditions, st
     return raw;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 void FullBooks::keep() {
     const sim::SimTime ends = sim::SimTime{} + raw_.bin;
@@ -104,4 +104,4 @@ void FullBooks::hear(const harness::LoggedEvent& logged, const sim::WorldEvent& 
     }
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Counts what happened in one run of the whole cluster, from the events of the run.
 class FullBooks {
@@ -44,4 +44,4 @@ private:
     std::optional<sim::SimTime> crashed_;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,11 +7,11 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 /// The client computes its deadline as the end of the lease minus a margin. This function chooses
 /// the margin so that the client's deadline is that of the setting.
-client::Config client_config(const Setting& setting, NodeId self, std::vector<NodeId> servers,
-                             std::uint64_t life) {
+client::Config client_config(const lease::Setting& setting, NodeId self,
+                             std::vector<NodeId> servers, std::uint64_t life) {
     client::Config config;
     config.self = self;
     config.servers = std::move(servers);
@@ -25,13 +25,13 @@ client::Config client_config(const Setting& setting, NodeId self, std::vector<No
     return config;
 }
 
-Holder::Holder(const Setting& setting, sim::ProcessId service, Links& links,
+Holder::Holder(const lease::Setting& setting, sim::ProcessId service, Links& links,
                HolderListener& listener, sim::Process& process)
     : process_(process),
       service_(service),
       links_(links),
       listener_(listener),
-      request_timeout_(request_timeout(setting)),
+      request_timeout_(lease::request_timeout(setting)),
       client_(client_config(setting, process.id(), {service}, process.life()),
               Prng(process.prng().next())) {}
 
@@ -135,4 +135,4 @@ void Holder::hear(const client::Notice& notice) {
     }
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

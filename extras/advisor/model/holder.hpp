@@ -5,7 +5,7 @@
 #include "sim/process.hpp"
 #include "tools/lease/settings/setting.hpp"
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Receives the events of the holder, to count them.
 class HolderListener {
@@ -24,8 +24,8 @@ public:
 /// One life of a process that always wants the lock. It runs the real client of the lock service.
 class Holder final : public sim::Program {
 public:
-    Holder(const Setting& setting, sim::ProcessId service, Links& links, HolderListener& listener,
-           sim::Process& process);
+    Holder(const lease::Setting& setting, sim::ProcessId service, Links& links,
+           HolderListener& listener, sim::Process& process);
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -66,7 +66,7 @@ private:
 };
 
 /// Returns the configuration of the client for this setting.
-client::Config client_config(const Setting& setting, NodeId self, std::vector<NodeId> servers,
-                             std::uint64_t life);
+client::Config client_config(const lease::Setting& setting, NodeId self,
+                             std::vector<NodeId> servers, std::uint64_t life);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,7 +7,7 @@
 
 #include <bit>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr std::uint64_t model_epoch = 2;
@@ -35,7 +35,7 @@ private:
     std::uint64_t hash_ = spread(model_epoch);
 };
 
-void add(Hash& hash, const Setting& setting) {
+void add(Hash& hash, const lease::Setting& setting) {
     hash.add(setting.name);
     for (const Duration d : {setting.lease, setting.renew_every, setting.deadline,
                              setting.retry_every, setting.lock_delay, setting.margin,
@@ -54,16 +54,16 @@ void add(Hash& hash, const Source& source) {
     hash.add(source.shortest);
     hash.add(source.longest);
     hash.add(std::uint64_t{source.rate_assumed});
-    const data::Series& series = source.series;
+    const logs::Series& series = source.series;
     hash.add(static_cast<std::uint64_t>(series.buckets.size()));
     hash.add(series.observed);
     hash.add(std::uint64_t{series.timed});
     hash.add(static_cast<std::uint64_t>(series.points.size()));
-    for (const data::Point& point : series.points) {
+    for (const logs::Point& point : series.points) {
         hash.add(point.at);
         hash.add(point.length);
     }
-    for (const data::Bucket& bucket : series.buckets) {
+    for (const logs::Bucket& bucket : series.buckets) {
         hash.add(bucket.above);
         hash.add(bucket.up_to);
         hash.add(bucket.count);
@@ -71,7 +71,7 @@ void add(Hash& hash, const Source& source) {
     for (const Source& part : source.added) add(hash, part);
 }
 
-void add_summed_up(Hash& hash, const Source& pauses, const Setting& setting) {
+void add_summed_up(Hash& hash, const Source& pauses, const lease::Setting& setting) {
     for (const Source* part : parts_of(pauses))
         if (is_summed_up(*part, shortest_pause(setting))) hash.add(part->longest);
 }
@@ -81,9 +81,9 @@ void add_summed_up(Hash& hash, const Source& pauses, const Setting& setting) {
 std::uint64_t identity_of(const SweepPlan& plan) {
     Hash hash;
     hash.add(static_cast<std::uint64_t>(plan.settings.size()));
-    for (const Setting& setting : plan.settings) add(hash, setting);
+    for (const lease::Setting& setting : plan.settings) add(hash, setting);
     hash.add(static_cast<std::uint64_t>(plan.marked.size()));
-    for (const Setting& setting : plan.marked) add(hash, setting);
+    for (const lease::Setting& setting : plan.marked) add(hash, setting);
     hash.add(std::uint64_t{plan.now.has_value()});
     if (plan.now) add(hash, *plan.now);
     hash.add(static_cast<std::uint64_t>(plan.axes.size()));
@@ -103,7 +103,7 @@ std::uint64_t identity_of(const SweepPlan& plan) {
     if (plan.spreads_excerpts && Excerpts(with_disk_stalls(world)).any()) hash.add(excerpt_recurs);
     // Releases up to 0.10.0 drew each of the tiny pauses of an assumed rate.
     for (const auto* settings : {&plan.settings, &plan.marked})
-        for (const Setting& setting : *settings) add_summed_up(hash, world.pauses, setting);
+        for (const lease::Setting& setting : *settings) add_summed_up(hash, world.pauses, setting);
     if (plan.now) add_summed_up(hash, world.pauses, *plan.now);
     // Runs of the whole cluster may differ from release to release.
     if (plan.fidelity == Fidelity::Full) hash.add(std::string(LOCKSTEP_VERSION));
@@ -118,4 +118,4 @@ bool same_sweep(std::uint64_t a, std::uint64_t b) {
     return a == b || with_zero(a) == b || a == with_zero(b);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

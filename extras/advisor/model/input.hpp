@@ -8,11 +8,11 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 struct Conditions;
 
-/// Like data::Skipped, with the name of the file.
+/// Like logs::Skipped, with the name of the file.
 struct SkippedLines {
     std::string why;
     std::uint64_t lines = 0;
@@ -45,7 +45,7 @@ struct Input {
     std::string longest_where;  ///< "gc.log:812, 2026-03-01 12:00:00"
     /// The distribution of the lengths, in ascending order. Points are counted into four buckets
     /// per decade.
-    std::vector<data::Bucket> lengths;
+    std::vector<logs::Bucket> lengths;
     std::vector<SkippedLines> skipped = {};
     std::vector<std::string> notes = {};  ///< of the reader
     std::uint64_t stalls = 0;             ///< of a disk: the syncs that count as outages
@@ -74,6 +74,6 @@ std::uint64_t open_ended(const Input& input);
 std::vector<Input> inputs_of(const Conditions& world);
 
 /// Returns file, line and time of a point of the series.
-std::string place_of(const data::Series& series, const data::Point& point);
+std::string place_of(const logs::Series& series, const logs::Point& point);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

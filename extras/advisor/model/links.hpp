@@ -6,7 +6,7 @@
 
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Sends messages with measured delays. Each way takes half of the round trip of that moment.
 class Links {
@@ -44,4 +44,4 @@ private:
     Lengths disk_;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

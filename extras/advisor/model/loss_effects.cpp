@@ -8,7 +8,7 @@
 #include <cmath>
 #include <limits>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr int settled_group = std::numeric_limits<int>::max();
@@ -28,7 +28,7 @@ Duration length_of(double in_s) {
 
 void LossEffects::add(const Loss& loss, double times) {
     add(LossEffects{loss.taken_over ? 1.0 : 0.0, static_cast<double>(loss.refused_writes),
-                    in_seconds(loss.double_belief)},
+                    lease::in_seconds(loss.double_belief)},
         times);
 }
 
@@ -38,11 +38,12 @@ void LossEffects::add(const LossEffects& other, double times) {
     double_belief_s += other.double_belief_s * times;
 }
 
-FatalStops::FatalStops(const Setting& setting, Harm::Kind kind)
+FatalStops::FatalStops(const lease::Setting& setting, Harm::Kind kind)
     : setting_(setting),
       kind_(kind),
-      settled_s_(2 * in_seconds(setting.lease + setting.expires_late + wait_after_expiry(setting) +
-                                setting.poll_every * 3 + seconds(1))) {}
+      settled_s_(2 * lease::in_seconds(setting.lease + setting.expires_late +
+                                       lease::wait_after_expiry(setting) + setting.poll_every * 3 +
+                                       seconds(1))) {}
 
 void FatalStops::add(double length_s, double losses) {
     if (losses <= 0) return;
@@ -56,7 +57,7 @@ LossEffects FatalStops::effects(const Conditions& world, Duration answer) const 
     calm.round_trip.shortest = calm.round_trip.longest = answer;
     calm.drift = world.drift;
     calm.work = world.work;
-    const bool never_notices = kind_ == Harm::Kind::Partition && !notices_late(setting_, {});
+    const bool never_notices = kind_ == Harm::Kind::Partition && !lease::notices_late(setting_, {});
     LossEffects sum;
     for (const auto& [key, group] : groups_) {
         const int repeats =
@@ -65,7 +66,7 @@ LossEffects FatalStops::effects(const Conditions& world, Duration answer) const 
         LossEffects one = effects_of_one(std::min(length_s, settled_s_), repeats, calm);
         const double rest_s = std::max(length_s - settled_s_, 0.0);
         if (kind_ == Harm::Kind::Pause || never_notices) one.double_belief_s += rest_s;
-        if (never_notices) one.refused_writes += rest_s / in_seconds(world.work);
+        if (never_notices) one.refused_writes += rest_s / lease::in_seconds(world.work);
         sum.add(one, group.losses);
     }
     return sum;
@@ -73,7 +74,7 @@ LossEffects FatalStops::effects(const Conditions& world, Duration answer) const 
 
 /// Simulates `repeats` stops of this length. Returns what one lost lease causes on average.
 LossEffects FatalStops::effects_of_one(double length_s, int repeats, Conditions world) const {
-    data::Series& stops = (kind_ == Harm::Kind::Pause       ? world.pauses
+    logs::Series& stops = (kind_ == Harm::Kind::Pause       ? world.pauses
                            : kind_ == Harm::Kind::Partition ? world.partitions
                                                             : world.outages)
                               .series;
@@ -102,4 +103,4 @@ LossEffects FatalStops::effects_of_one(double length_s, int repeats, Conditions 
     return mean;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

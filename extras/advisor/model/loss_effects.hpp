@@ -4,7 +4,7 @@
 
 #include <map>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// What follows from lost leases.
 struct LossEffects {
@@ -22,7 +22,7 @@ struct LossEffects {
 /// length are simulated many times, apart from the sweep and always with the same seed.
 class FatalStops {
 public:
-    FatalStops(const Setting& setting, Harm::Kind kind);
+    FatalStops(const lease::Setting& setting, Harm::Kind kind);
 
     void add(double length_s, double losses);
     /// `answer` is the usual round trip.
@@ -37,11 +37,11 @@ private:
 
     LossEffects effects_of_one(double length_s, int repeats, Conditions world) const;
 
-    Setting setting_;
+    lease::Setting setting_;
     Harm::Kind kind_;
     /// After this time the next holder has the lock, and a longer stop only draws out that state.
     double settled_s_;
     std::map<int, Group> groups_;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,7 +7,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 std::uint64_t stream(std::uint64_t seed, const char* name) {
@@ -18,7 +18,8 @@ constexpr sim::Limits no_limits{100'000, UINT64_MAX};
 
 }  // namespace
 
-Model::Model(const Setting& setting, const Conditions& conditions, std::uint64_t seed, Duration bin)
+Model::Model(const lease::Setting& setting, const Conditions& conditions, std::uint64_t seed,
+             Duration bin)
     : setting_(setting),
       conditions_(conditions),
       seed_(seed),
@@ -86,7 +87,7 @@ RawResult Model::take() {
     return std::move(raw_);
 }
 
-RawResult simulate(const Setting& setting, const Conditions& conditions, std::uint64_t seed,
+RawResult simulate(const lease::Setting& setting, const Conditions& conditions, std::uint64_t seed,
                    Duration span, Duration bin) {
     Model model(setting, conditions, seed, bin);
     for (std::int64_t i = 0; i < span.ns / bin.ns; ++i) model.run_bin();
@@ -226,7 +227,7 @@ void Model::restart_holder(Duration after) {
 
 void Model::deploy(const Occurrence& what) {
     const sim::SimTime asked = world_.now();
-    if (!releases_at_exit(setting_)) {
+    if (!lease::releases_at_exit(setting_)) {
         if (!holder_lives()) return;
         touch();
         restart_holder(what.length);
@@ -317,12 +318,12 @@ void Model::on_lost(events::LossReason reason) {
     holds_ = in_time_ = false;
     gave_up_ = world_.now();
     if (next_has_) count_late_writes(gave_up_);
-    const systems::System* system = system_named(setting_.system);
+    const systems::System* system = lease::system_named(setting_.system);
     if (system == nullptr) return;
     if (system->deadline == systems::Deadline::FromNextRenewal && next_has_ && paused_then_) {
         count_unaware_work(setting_.deadline);
     } else if (reason == events::LossReason::DeadlinePassed) {
-        const auto late = notices_late(setting_, links_.one_way() * 2);
+        const auto late = lease::notices_late(setting_, links_.one_way() * 2);
         unaware_until_ = late ? gave_up_ + *late : sim::SimTime::never();
     }
 }
@@ -424,4 +425,4 @@ void Model::count_late_writes(sim::SimTime told) {
     raw_.losses.back().refused_writes += late;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -15,7 +15,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Simulates one setting in the world that the logs describe, and counts what happens. There is one
 /// holder and one Service. The holder runs the real client of the lock service, in a process that
@@ -28,7 +28,8 @@ namespace lockstep::lease {
 /// lock between a loss and the holder's return. The stand-in never pauses.
 class Model final : private sim::Listener, private ServiceListener, private HolderListener {
 public:
-    Model(const Setting& setting, const Conditions& conditions, std::uint64_t seed, Duration bin);
+    Model(const lease::Setting& setting, const Conditions& conditions, std::uint64_t seed,
+          Duration bin);
     ~Model() override;
     Model(const Model&) = delete;
     Model& operator=(const Model&) = delete;
@@ -119,7 +120,7 @@ private:
     void count_unaware_work(Duration span);
     Bin& now_counted() { return raw_.bins.back(); }
 
-    const Setting setting_;
+    const lease::Setting setting_;
     const Conditions& conditions_;
     const std::uint64_t seed_;
     sim::StackPool stacks_;
@@ -173,7 +174,7 @@ private:
 };
 
 /// Simulates one setting, for as many whole bins as fit into the span.
-RawResult simulate(const Setting& setting, const Conditions& conditions, std::uint64_t seed,
+RawResult simulate(const lease::Setting& setting, const Conditions& conditions, std::uint64_t seed,
                    Duration span, Duration bin);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 void Model::use_fast_forward() {
     if (!fast_forward_.emplace(setting_, conditions_, seed_, raw_.bin).possible())
@@ -45,4 +45,4 @@ void Model::on_idle(Duration wait) {
     arm_pause();
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

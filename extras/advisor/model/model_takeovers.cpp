@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// Draws one of parts_of(), each as often as its events come.
@@ -50,7 +50,7 @@ void Model::resolve(std::uint64_t number) {
 
 void Model::resolved(const Shadow& shadow) {
     const sim::SimTime now = world_.now();
-    const sim::SimTime granted = service_->next_look(now + wait_after_expiry(setting_));
+    const sim::SimTime granted = service_->next_look(now + lease::wait_after_expiry(setting_));
     const sim::SimTime told = granted + links_.sync() + links_.one_way();
     raw_.crashes.push_back({shadow.crash, told - shadow.crash});
     // Compute how much a failover in this time would have added.
@@ -89,4 +89,4 @@ void Model::resolve_stalled() {
     });
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

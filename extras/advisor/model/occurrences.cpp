@@ -10,7 +10,7 @@
 #include <iterator>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// Returns -ln(luck / 2^64) x mean. Uses only integers, and computes the logarithm to base 2 by
@@ -44,10 +44,10 @@ std::size_t choose(std::size_t n, std::uint64_t luck) {
     return static_cast<std::size_t>((static_cast<unsigned __int128>(luck) * n) >> 64);
 }
 
-std::vector<std::uint64_t> counts_below(const data::Series& series) {
+std::vector<std::uint64_t> counts_below(const logs::Series& series) {
     std::vector<std::uint64_t> below;
     std::uint64_t sum = 0;
-    for (const data::Bucket& bucket : series.buckets) {
+    for (const logs::Bucket& bucket : series.buckets) {
         below.push_back(sum);
         sum += bucket.count;
     }
@@ -58,7 +58,7 @@ std::vector<std::uint64_t> counts_below(const data::Series& series) {
 /// Draws an event from a series without times, or from assumed lengths.
 Occurrence draw(const Source& source, const std::vector<std::uint64_t>& below, std::uint64_t which,
                 std::uint64_t where) {
-    const data::Series& series = source.series;
+    const logs::Series& series = source.series;
     if (!series.points.empty()) {
         const std::size_t i = choose(series.points.size(), which);
         return {{}, series.points[i].length, static_cast<std::uint32_t>(i)};
@@ -67,7 +67,7 @@ Occurrence draw(const Source& source, const std::vector<std::uint64_t>& below, s
     const std::uint64_t nth = choose(below.back(), which);
     const auto after = std::upper_bound(below.begin(), below.end(), nth);
     const auto i = static_cast<std::size_t>(std::distance(below.begin(), after)) - 1;
-    const data::Bucket& bucket = series.buckets[i];
+    const logs::Bucket& bucket = series.buckets[i];
     // A bucket without an upper end: nobody knows how long its lengths are.
     const Duration length =
         bucket.up_to == Duration::max() ? bucket.above : within(bucket.above, bucket.up_to, where);
@@ -89,7 +89,7 @@ Occurrences::Occurrences(const Source& source, std::uint64_t seed, Duration leas
     : source_(source), prng_(seed), seed_(seed), below_(counts_below(source.series)) {
     for (const Source& part : source.added)
         added_.emplace_back(part, hash_words(seed, hash_name("added") + added_.size()), least);
-    const data::Series& series = source.series;
+    const logs::Series& series = source.series;
     if (replayed(source)) {
         Duration sum{};
         for (std::size_t i = 0; i < series.points.size(); ++i) {
@@ -156,15 +156,15 @@ Occurrence Occurrences::next_own() {
     const std::size_t place = first_ + given_++;
     const bool over_the_end = place >= kept_.size();
     const std::uint32_t i = kept_[over_the_end ? place - kept_.size() : place];
-    const data::Point& point = source_.series.points[i];
+    const logs::Point& point = source_.series.points[i];
     const Duration observed = source_.series.observed;
     const Duration after = point.at - phase_ + (over_the_end ? observed : Duration{});
     return {sim::SimTime{} + observed * round_ + after, point.length, i};
 }
 
 Duration Occurrences::left_out_before(Duration place) const {
-    const std::vector<data::Point>& points = source_.series.points;
-    const auto at = std::ranges::lower_bound(points, place, std::less<>(), &data::Point::at);
+    const std::vector<logs::Point>& points = source_.series.points;
+    const auto at = std::ranges::lower_bound(points, place, std::less<>(), &logs::Point::at);
     return left_out_sum_[static_cast<std::size_t>(at - points.begin())];
 }
 
@@ -199,8 +199,8 @@ Occurrence Occurrences::drawn() {
 
 Duration longest_of(const Source& source) {
     Duration longest = source.from_series() ? Duration{} : source.longest;
-    for (const data::Point& point : source.series.points) longest = std::max(longest, point.length);
-    for (const data::Bucket& bucket : source.series.buckets)
+    for (const logs::Point& point : source.series.points) longest = std::max(longest, point.length);
+    for (const logs::Bucket& bucket : source.series.buckets)
         if (bucket.count > 0)
             longest =
                 std::max(longest, bucket.up_to == Duration::max() ? bucket.above : bucket.up_to);
@@ -209,17 +209,17 @@ Duration longest_of(const Source& source) {
 
 Duration seldom_exceeded(const Source& source) {
     constexpr std::uint64_t one_in = 1'000;
-    const data::Series& series = source.series;
+    const logs::Series& series = source.series;
     if (!series.points.empty()) {
-        std::vector<Duration> lengths = mapped(series.points, &data::Point::length);
+        std::vector<Duration> lengths = mapped(series.points, &logs::Point::length);
         const auto nth = lengths.end() - 1 - static_cast<std::ptrdiff_t>(lengths.size() / one_in);
         std::ranges::nth_element(lengths, nth);
         return *nth;
     }
     std::uint64_t all = 0;
-    for (const data::Bucket& bucket : series.buckets) all += bucket.count;
+    for (const logs::Bucket& bucket : series.buckets) all += bucket.count;
     std::uint64_t longer = all;
-    for (const data::Bucket& bucket : series.buckets) {
+    for (const logs::Bucket& bucket : series.buckets) {
         longer -= bucket.count;
         if (longer <= all / one_in) return std::min(bucket.up_to, longest_of(source));
     }
@@ -232,17 +232,17 @@ Lengths::Lengths(const Source& source, std::uint64_t seed, const char* purpose)
       below_(counts_below(source.series)) {}
 
 Duration Lengths::at(sim::SimTime t) const {
-    const data::Series& series = source_.series;
+    const logs::Series& series = source_.series;
     if (replayed(source_) && series.observed.ns > 0) {
         const std::int64_t round = t.ns / series.observed.ns;
         const auto luck = hash_words(seed_, static_cast<std::uint64_t>(round));
         const Duration phase = within(Duration{}, series.observed - Duration{1}, luck);
         const Duration place{(t.ns % series.observed.ns + phase.ns) % series.observed.ns};
-        const std::vector<data::Point>& points = series.points;
+        const std::vector<logs::Point>& points = series.points;
         if (last_ + 1 == points.size() || place < points[last_].at ||
             place >= points[last_ + 1].at) {
             const auto after =
-                std::ranges::upper_bound(points, place, std::less<>(), &data::Point::at);
+                std::ranges::upper_bound(points, place, std::less<>(), &logs::Point::at);
             last_ = static_cast<std::size_t>((after == points.begin() ? points.end() : after) -
                                              points.begin()) -
                     1;
@@ -253,4 +253,4 @@ Duration Lengths::at(sim::SimTime t) const {
     return draw(source_, below_, which, spread(which)).length;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

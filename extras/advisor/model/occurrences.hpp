@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// One event, such as a stop. `index` is the position of its point or bucket in the series.
 /// The parts of Source::added have one index each, from first_added_index() on.
@@ -21,7 +21,7 @@ struct Occurrence {
 std::uint32_t first_added_index(const Source& source);
 
 /// The model does not simulate a shorter pause, and only adds up its time.
-inline Duration shortest_pause(const Setting& setting) {
+inline Duration shortest_pause(const lease::Setting& setting) {
     return setting.lease / 1'000;
 }
 /// True for an assumed rate whose events are all shorter than `least`.
@@ -101,4 +101,4 @@ private:
     mutable std::size_t last_ = 0;  ///< the point of the last answer, which usually fits the next
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

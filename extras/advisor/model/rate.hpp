@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Parses how often an event happens, and how long it takes: "2/month x 5s..90s", "1/weekx30s",
 /// "2/day". The rate is per hour, day, week, month (30 days) or year (365 days). If the text has no
@@ -26,4 +26,4 @@ inline constexpr Duration usual_failover = seconds(3);
 /// number, and then has "/" and a period ("2/month") or a unit of time ("5ms").
 bool looks_like_rate(std::string_view text);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

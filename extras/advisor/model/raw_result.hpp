@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// One loss of the lease by a holder whose process was alive.
 struct Loss {
@@ -52,4 +52,4 @@ struct RawResult {
     std::uint64_t digest = 0;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,15 +7,15 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr std::size_t redrawings = 200;
-constexpr Interval unbounded_interval{0, unbounded};
+constexpr lease::Interval unbounded_interval{0, lease::unbounded};
 
 }  // namespace
 
-Resampling::Resampling(const RawResult& raw, const data::Series& pauses, std::uint64_t seed)
+Resampling::Resampling(const RawResult& raw, const logs::Series& pauses, std::uint64_t seed)
     : bin_(raw.bin) {
     if (pauses.observed.ns == 0 || (pauses.points.empty() && pauses.buckets.empty())) return;
     kind_ = pauses.timed ? Kind::Trace : Kind::Samples;
@@ -51,7 +51,7 @@ std::size_t Resampling::block_of(sim::SimTime at) const {
     return block_of_bin_[std::min(bin, block_of_bin_.size() - 1)];
 }
 
-Interval Resampling::of_mean(const std::vector<double>& by_bin) const {
+lease::Interval Resampling::of_mean(const std::vector<double>& by_bin) const {
     if (blocks_ < 2) return unbounded_interval;
     std::vector<double> sums(blocks_);
     std::vector<double> counts(blocks_);
@@ -62,7 +62,7 @@ Interval Resampling::of_mean(const std::vector<double>& by_bin) const {
     std::vector<double> results;
     if (kind_ == Kind::Samples) {  // a block is as long as the observation; the last may be shorter
         for (std::size_t k = 0; k + 1 < blocks_; ++k) results.push_back(sums[k] / counts[k]);
-        return results.size() < 2 ? unbounded_interval : middle(results);
+        return results.size() < 2 ? unbounded_interval : lease::middle(results);
     }
     for (const auto& times : drawn_) {
         double sum = 0;
@@ -73,20 +73,20 @@ Interval Resampling::of_mean(const std::vector<double>& by_bin) const {
         }
         if (count > 0) results.push_back(sum / count);
     }
-    return middle(results);
+    return lease::middle(results);
 }
 
-Interval Resampling::of_quantile(const std::vector<Takeover>& samples, double p) const {
+lease::Interval Resampling::of_quantile(const std::vector<Takeover>& samples, double p) const {
     if (blocks_ < 2 || samples.empty()) return unbounded_interval;
     std::vector<double> results;
     if (kind_ == Kind::Samples) {
         std::vector<std::vector<double>> by_block(blocks_);
         for (const Takeover& sample : samples)
-            by_block[block_of(sample.at)].push_back(in_seconds(sample.takes));
+            by_block[block_of(sample.at)].push_back(lease::in_seconds(sample.takes));
         by_block.pop_back();
         for (const auto& block : by_block)
-            if (!block.empty()) results.push_back(quantile(block, p));
-        return results.size() < 2 ? unbounded_interval : middle(results);
+            if (!block.empty()) results.push_back(lease::quantile(block, p));
+        return results.size() < 2 ? unbounded_interval : lease::middle(results);
     }
     std::vector<std::size_t> block;
     for (const Takeover& sample : samples) block.push_back(block_of(sample.at));
@@ -100,11 +100,11 @@ Interval Resampling::of_quantile(const std::vector<Takeover>& samples, double p)
         for (std::size_t i = 0; i < samples.size(); ++i) {
             below += times[block[i]];
             if (static_cast<double>(below) < rank) continue;
-            results.push_back(in_seconds(samples[i].takes));
+            results.push_back(lease::in_seconds(samples[i].takes));
             break;
         }
     }
-    return middle(results);
+    return lease::middle(results);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

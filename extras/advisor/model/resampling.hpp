@@ -5,19 +5,19 @@
 #include <cstdint>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Estimates how much figures depend on what the logs happened to see. figures.hpp explains the
 /// method.
 class Resampling {
 public:
-    Resampling(const RawResult& raw, const data::Series& pauses, std::uint64_t seed);
+    Resampling(const RawResult& raw, const logs::Series& pauses, std::uint64_t seed);
 
     /// The interval of a mean over the bins of simulated time. `by_bin` has one value for each bin.
-    Interval of_mean(const std::vector<double>& by_bin) const;
+    lease::Interval of_mean(const std::vector<double>& by_bin) const;
     /// The interval of the quantile p of the samples, in seconds. The samples must be sorted by
     /// length.
-    Interval of_quantile(const std::vector<Takeover>& samples, double p) const;
+    lease::Interval of_quantile(const std::vector<Takeover>& samples, double p) const;
     /// True if pauses were measured.
     bool measured() const { return kind_ != Kind::Assumed; }
 
@@ -34,4 +34,4 @@ private:
     std::vector<std::vector<std::uint32_t>> drawn_;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,19 +7,19 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
-using wire::AnswerStatus;
-using wire::Operation;
+using events::AnswerStatus;
+using events::Operation;
 
-Duration told_ttl(const Setting& setting) {
+Duration told_ttl(const lease::Setting& setting) {
     return setting.system.empty() ? setting.lease
                                   : std::max(setting.lease, setting.renew_every * 3);
 }
 
-Service::Service(const Setting& setting, Links& links, ServiceListener& listener)
+Service::Service(const lease::Setting& setting, Links& links, ServiceListener& listener)
     : setting_(setting), links_(links), listener_(listener) {
-    if (const systems::System* system = system_named(setting.system))
+    if (const systems::System* system = lease::system_named(setting.system))
         expiry_tick_ = system->expiry_tick;
 }
 
@@ -220,7 +220,7 @@ void Service::free_lock(bool delayed) {
     owning_ = SessionId();
     told_ = false;
     const sim::SimTime now = process_->true_now();
-    const sim::SimTime free = delayed ? now + wait_after_expiry(setting_) : now;
+    const sim::SimTime free = delayed ? now + lease::wait_after_expiry(setting_) : now;
     free_at_ = process_->now() + (free - now);
     process_->set_timer(Free, process_->now() + (next_look(free) - now));
 }
@@ -253,4 +253,4 @@ Service::Session* Service::find(SessionId id) {
     return it == sessions_.end() ? nullptr : &*it;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

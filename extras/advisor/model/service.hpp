@@ -9,13 +9,13 @@
 #include <deque>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 inline constexpr LockId the_lock{1};  ///< the model has only this lock
 
 /// Returns the TTL that the service tells the holder's client. This client renews after at most a
 /// third of its TTL, so rarer renewals need a TTL above the lease. Deadlines do not depend on it.
-Duration told_ttl(const Setting& setting);
+Duration told_ttl(const lease::Setting& setting);
 
 /// Receives the events of the service, to count them.
 class ServiceListener {
@@ -35,7 +35,7 @@ public:
 /// It releases the lock as soon as the holder under test asks for it.
 class Service final : public sim::Program {
 public:
-    Service(const Setting& setting, Links& links, ServiceListener& listener);
+    Service(const lease::Setting& setting, Links& links, ServiceListener& listener);
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -75,7 +75,7 @@ private:
     void on(sim::Process& process, const wire::Release& request);
     void on(sim::Process&, const wire::Cancel&) {}
     void reply(wire::Reply&& reply, bool after_sync);
-    void answer(wire::Operation operation, wire::AnswerStatus status, SessionId session,
+    void answer(events::Operation operation, events::AnswerStatus status, SessionId session,
                 RequestSeq seq);
     LocalTime end_from_now();
     void grant();
@@ -86,7 +86,7 @@ private:
     void arm_expiry();
     Session* find(SessionId id);
 
-    const Setting& setting_;
+    const lease::Setting& setting_;
     Links& links_;
     ServiceListener& listener_;
     sim::Process* process_ = nullptr;
@@ -111,4 +111,4 @@ private:
     Duration expiry_tick_{};  ///< sessions expire at multiples of this time; zero: at any time
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

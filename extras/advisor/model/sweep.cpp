@@ -25,7 +25,7 @@
 #include <thread>
 #include <utility>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -36,7 +36,7 @@ constexpr std::size_t enough_releases = 600;
 /// Returns the length of a bin: one hour, or less for a short log, so that a bin is not longer than
 /// a 24th of the log.
 Duration bin_of(const Conditions& conditions) {
-    const data::Series& series = conditions.pauses.series;
+    const logs::Series& series = conditions.pauses.series;
     const Duration block = series.observed / 24;
     for (const Duration bin : {seconds(3'600), seconds(900), seconds(300)})
         if (!series.timed || block >= bin) return bin;
@@ -48,51 +48,50 @@ Error bad(std::string message) {
 }
 
 std::string why_not(const Source& source, const char* name, bool has_rate) {
-    const data::Series& series = source.series;
+    const logs::Series& series = source.series;
     if (!source.from_series()) {
         if (!(source.per_day >= 0) || source.per_day > 1e6)
             return fmt::format("{}: found {} events a day; expected 0 to 1,000,000", name,
                                source.per_day);
         if (source.shortest.ns < 0 || source.longest < source.shortest)
             return fmt::format("{}: found lengths from {} to {}; expected the shorter length first",
-                               name, harness::span_text(source.shortest),
-                               harness::span_text(source.longest));
+                               name, text::span_text(source.shortest),
+                               text::span_text(source.longest));
         return "";
     }
     if (has_rate && series.observed.ns <= 0)
         return fmt::format(
             "{}: the log does not say how long it covers, so their rate is unknown; add the time, "
             "such as '{} in 90d'",
-            name, source.said.empty() ? "FILE" : harness::printable(source.said));
+            name, source.said.empty() ? "FILE" : text::printable(source.said));
     std::uint64_t count = series.points.size();
-    for (const data::Point& point : series.points)
+    for (const logs::Point& point : series.points)
         if (point.length.ns < 0 || (series.timed && point.at.ns < 0))
             return fmt::format("{}: line {} has a negative time or length", name, point.line);
-    for (const data::Bucket& bucket : series.buckets) {
+    for (const logs::Bucket& bucket : series.buckets) {
         count += bucket.count;
         if (bucket.above.ns < 0 || bucket.up_to < bucket.above)
             return fmt::format("{}: found a bucket from {} to {}; expected the lower bound first",
-                               name, harness::span_text(bucket.above),
-                               harness::span_text(bucket.up_to));
+                               name, text::span_text(bucket.above), text::span_text(bucket.up_to));
     }
     constexpr double most = 1'000;  // events per second
     const double observed = static_cast<double>(series.observed.ns) / 1e9;
     if (has_rate && static_cast<double>(count) > most * observed)
         return fmt::format("{}: found {} events in {}; expected at most 1,000 a second", name,
-                           count, harness::span_text(series.observed));
+                           count, text::span_text(series.observed));
     if (count == 0) return fmt::format("{}: the histogram is empty", name);
     if (series.timed && !series.points.empty()) {
         if (series.observed < series.points.back().at)
             return fmt::format("{}: the last event comes after the end of the observation", name);
-        if (!std::ranges::is_sorted(series.points, {}, &data::Point::at))
+        if (!std::ranges::is_sorted(series.points, {}, &logs::Point::at))
             return fmt::format("{}: the events are not in the order of their times", name);
     }
     return "";
 }
 
 /// Returns the settings in the order of SettingResult::position.
-std::vector<Setting> all_settings(const SweepPlan& plan) {
-    std::vector<Setting> all = plan.settings;
+std::vector<lease::Setting> all_settings(const SweepPlan& plan) {
+    std::vector<lease::Setting> all = plan.settings;
     all.insert(all.end(), plan.marked.begin(), plan.marked.end());
     if (plan.now) all.push_back(*plan.now);
     all.insert(all.end(), plan.unlisted.begin(), plan.unlisted.end());
@@ -100,12 +99,12 @@ std::vector<Setting> all_settings(const SweepPlan& plan) {
 }
 
 std::string why_not(const SweepPlan& plan) {
-    for (const Setting& setting : all_settings(plan)) {
-        const std::string why = why_not(setting);
+    for (const lease::Setting& setting : all_settings(plan)) {
+        const std::string why = lease::why_not(setting);
         if (!why.empty()) return why;
     }
     if (plan.fidelity == Fidelity::Full)
-        for (const Setting& setting : all_settings(plan))
+        for (const lease::Setting& setting : all_settings(plan))
             if (std::string why = why_not_full(setting, plan.world); !why.empty()) return why;
     if (plan.span < seconds(3'600)) return "--span: expected at least 1h; write 90d";
     if (plan.jobs == 0) return "jobs: expected at least 1";
@@ -226,7 +225,7 @@ private:
     /// Today's setting is often the default of a known system.
     std::size_t first_like(std::size_t i) const {
         const auto nameless = [this](std::size_t k) {
-            Setting setting = results_[k].setting;
+            lease::Setting setting = results_[k].setting;
             setting.name.clear();
             return setting;
         };
@@ -254,13 +253,14 @@ private:
 
     /// Returns the number of bins to simulate. A simulated renewal takes about a microsecond, and
     /// all settings together get a few seconds.
-    std::uint64_t bins_for(const Setting& setting, bool is_searched) const {
+    std::uint64_t bins_for(const lease::Setting& setting, bool is_searched) const {
         if (!plan_.may_shorten_span || !skips_renewals(is_searched) ||
             plan_.fidelity == Fidelity::Full)
             return bins_;
         if (FastForward(setting, plan_.world, plan_.seed, bin_).possible()) {
             // A holder that waits for a long lease to expire renews all that time.
-            const bool is_far = is_searched && setting.lease > seconds(round_leases_s.back());
+            const bool is_far =
+                is_searched && setting.lease > seconds(lease::round_leases_s.back());
             const auto of_a_month = static_cast<std::uint64_t>(seconds(30 * 86'400).ns / bin_.ns);
             return std::min(is_far ? of_a_month : bins_, bins_for_pauses());
         }
@@ -274,8 +274,9 @@ private:
                                  : std::min(setting.renew_every, setting.retry_every);
         // Simulate at least three times the lease's length, because a takeover can be measured only
         // after a lease expires.
-        const double span_s = std::max(renewals * in_seconds(gap), 3 * in_seconds(setting.lease));
-        const double bins = span_s / in_seconds(bin_);
+        const double span_s =
+            std::max(renewals * lease::in_seconds(gap), 3 * lease::in_seconds(setting.lease));
+        const double bins = span_s / lease::in_seconds(bin_);
         return static_cast<std::uint64_t>(std::clamp(bins, 1.0, static_cast<double>(bins_)));
     }
 
@@ -290,11 +291,11 @@ private:
         for (const auto& [kind, part] : stop_parts(plan_.world))
             if (part != &pauses && part->happens() && a_month(*part) > 0)
                 days = std::max(days, 30 * enough_of_others / a_month(*part));
-        const double bins = days * 86'400 / in_seconds(bin_);
+        const double bins = days * 86'400 / lease::in_seconds(bin_);
         return static_cast<std::uint64_t>(std::min(bins, static_cast<double>(bins_)));
     }
 
-    RawResult raw_result(const Setting& setting, std::uint64_t bins, bool is_searched) {
+    RawResult raw_result(const lease::Setting& setting, std::uint64_t bins, bool is_searched) {
         if (plan_.fidelity == Fidelity::Full)
             return simulate_full(setting, plan_.world, plan_.seed, plan_.span,
                                  [this] { return go_on(); });
@@ -314,7 +315,7 @@ private:
         const bool is_searched = plan_.searched || is_unlisted(result);
         // A long span is meant for the user's own settings.
         const auto usual = static_cast<std::uint64_t>(default_span(plan_.world).ns / bin_.ns);
-        const Setting simulated = waiting_for_answers(result.setting, slow_answer_);
+        const lease::Setting simulated = lease::waiting_for_answers(result.setting, slow_answer_);
         const std::uint64_t bins =
             std::min(bins_for(simulated, is_searched), is_unlisted(result) ? usual : bins_);
         const RawResult raw = raw_result(simulated, bins, is_searched);
@@ -333,10 +334,10 @@ private:
 
     /// Deploys disturb the other figures, so the additional ones get a simulation of their own.
     void time_releases(SettingResult& result) const {
-        const Setting setting = waiting_for_answers(result.setting, slow_answer_);
+        const lease::Setting setting = lease::waiting_for_answers(result.setting, slow_answer_);
         // Simulating the idle time between deploys is slow if FastForward cannot skip it. In that
         // case, put the deploys close together: leave only enough time to release the lock.
-        const bool hurries = releases_at_exit(setting) &&
+        const bool hurries = lease::releases_at_exit(setting) &&
                              !FastForward(setting, plan_.world, plan_.seed, bin_).possible();
         const Duration handover =
             usual_outage + (hurries ? slow_answer_ * 4
@@ -347,7 +348,7 @@ private:
             std::max(result.simulated, std::min(handover, seconds(3'600)) * 2 * deploys);
         Conditions world = plan_.world;
         world.deploys = {};
-        world.deploys.per_day = deploys * 86'400 / in_seconds(span);
+        world.deploys.per_day = deploys * 86'400 / lease::in_seconds(span);
         world.deploys.shortest = world.deploys.longest = usual_outage;
         Model model(setting, world, plan_.seed, bin_);
         model.use_fast_forward();
@@ -393,7 +394,7 @@ private:
 
 }  // namespace
 
-RoundTrips round_trips_of(const Conditions& world) {
+lease::RoundTrips round_trips_of(const Conditions& world) {
     return {seldom_exceeded(world.round_trip),
             std::max(longest_of(world.round_trip), world.slowest_answer)};
 }
@@ -407,7 +408,7 @@ std::vector<const Source*> parts_of(const Source& source) {
 double a_month(const Source& source) {
     if (!source.from_series()) return source.per_day * 30;
     std::uint64_t count = source.series.points.size();
-    for (const data::Bucket& bucket : source.series.buckets) count += bucket.count;
+    for (const logs::Bucket& bucket : source.series.buckets) count += bucket.count;
     const double days = static_cast<double>(source.series.observed.ns) / 86'400e9;
     return static_cast<double>(count) / days * 30;
 }
@@ -516,4 +517,4 @@ Result<Sweep> sweep(const SweepPlan& plan) {
     return made;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -17,12 +17,12 @@
 
 /// The lease explorer. It computes what each choice of lease, renewal and deadline costs, in a
 /// world that behaves as the logs say.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// How often a kind of event happens, and how long it takes. The numbers come from a log or from
 /// the user.
 struct Source {
-    data::Series series;  ///< used if it has points or buckets
+    logs::Series series;  ///< used if it has points or buckets
     double per_day = 0;   ///< otherwise, how many events happen per day
     Duration shortest{};  ///< shortest event; all lengths up to `longest` have equal chances
     Duration longest{};
@@ -67,7 +67,7 @@ struct Conditions {
     /// may have been removed from `round_trip` and modelled as outages instead.
     Duration slowest_answer = {};
 };
-RoundTrips round_trips_of(const Conditions& world);
+lease::RoundTrips round_trips_of(const Conditions& world);
 
 /// How much of the lock service is simulated.
 enum class Fidelity : std::uint8_t {
@@ -76,12 +76,12 @@ enum class Fidelity : std::uint8_t {
 };
 
 struct SweepPlan {
-    std::vector<Setting> settings;
+    std::vector<lease::Setting> settings;
     /// The defaults of known systems. Reports mark them beside the settings, but never recommend
     /// them.
-    std::vector<Setting> marked;
-    std::optional<Setting> now;     ///< the setting in use today
-    std::vector<std::string> axes;  ///< the swept parameters: "lease", "renew", ...
+    std::vector<lease::Setting> marked;
+    std::optional<lease::Setting> now;  ///< the setting in use today
+    std::vector<std::string> axes;      ///< the swept parameters: "lease", "renew", ...
     Conditions world;
     Duration span = seconds(90 * 86'400);  ///< simulated time for each setting
     std::uint64_t seed = 1;
@@ -105,7 +105,7 @@ struct SweepPlan {
     /// What a search finds beside the user's list. Reports name one if it is clearly better, but
     /// never recommend it. They come after all others, and do not change Sweep::total or the
     /// identity.
-    std::vector<Setting> unlisted = {};
+    std::vector<lease::Setting> unlisted = {};
     /// The user did not give these rates. Such deploys do not count in the choice.
     bool crashes_by_default = false;
     bool deploys_by_default = false;
@@ -140,8 +140,8 @@ bool computes_renewals(const SweepPlan& plan);
 /// there is no log of pauses, because only pauses are resampled.
 struct Figure {
     double value = 0;
-    Interval simulation;
-    Interval data;
+    lease::Interval simulation;
+    lease::Interval data;
     double assumed = 0;  ///< for counts, the part that comes from assumed sources
 };
 
@@ -235,7 +235,7 @@ struct Expected {
 };
 
 struct SettingResult {
-    Setting setting;
+    lease::Setting setting;
     std::uint64_t position = 0;  ///< in the plan: first its settings, marked, now, unlisted
     Duration simulated;          ///< less than the span if the budget ended the simulation
     Counts counts;               ///< in the simulated time
@@ -285,7 +285,7 @@ struct Sweep {
     std::vector<std::string> searched_for = {};
     bool now_is_scaled = false;
     bool is_list = false;
-    RoundTrips round_trips = {};
+    lease::RoundTrips round_trips = {};
     bool room_is_given = false;  ///< see SweepPlan
 };
 
@@ -306,4 +306,4 @@ Result<Sweep> sweep_without_results(const SweepPlan& plan);
 /// if a series does not say how long it was observed.
 Result<Sweep> sweep(const SweepPlan& plan);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 namespace {
 
@@ -26,16 +26,17 @@ double last_attempt(double room, double shortest, double longest, double share) 
 
 }  // namespace
 
-Tolerance::Tolerance(const Setting& setting, Harm::Kind kind, Ppm drift, Duration answer) {
+Tolerance::Tolerance(const lease::Setting& setting, Harm::Kind kind, Ppm drift, Duration answer) {
     const double clock_rate = std::max(1 - static_cast<double>(drift.value) / 1e6, 1e-6);
     const double jitter = static_cast<double>(setting.jitter_percent) / 100;
-    const double renewal = in_seconds(setting.renew_every) / clock_rate;
-    const double retry = in_seconds(setting.retry_every) / clock_rate;
+    const double renewal = lease::in_seconds(setting.renew_every) / clock_rate;
+    const double retry = lease::in_seconds(setting.retry_every) / clock_rate;
     // A waiter that counts the lease itself sees the last renewal half a poll late, on average.
     const Duration seen_late = setting.waiters_count_lease ? setting.poll_every / 2 : Duration{};
-    const double deadline = std::min(in_seconds(setting.believes_for()) / clock_rate,
-                                     in_seconds(setting.lease + setting.expires_late + seen_late)) -
-                            in_seconds(answer);
+    const double deadline =
+        std::min(lease::in_seconds(setting.believes_for()) / clock_rate,
+                 lease::in_seconds(setting.lease + setting.expires_late + seen_late)) -
+        lease::in_seconds(answer);
     const bool is_pause = kind == Harm::Kind::Pause;
     const int count = setting.jitter_percent == 0 ? 1 : is_pause ? 16 : 64;
     constexpr int stride = 27;  // pairs each quantile of the gap with an unrelated one of the waits
@@ -92,4 +93,4 @@ std::vector<double> Tolerance::fatal_lengths() const {
     return lengths;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

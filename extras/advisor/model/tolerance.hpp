@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// The chance that one stop costs a lease, over all phases of the renewals. Lengths are seconds.
 ///
@@ -15,7 +15,7 @@ namespace lockstep::lease {
 class Tolerance {
 public:
     /// `answer` is the usual time from a renewal to its answer.
-    Tolerance(const Setting& setting, Harm::Kind kind, Ppm drift, Duration answer = {});
+    Tolerance(const lease::Setting& setting, Harm::Kind kind, Ppm drift, Duration answer = {});
 
     double chance(double length) const;
     /// For a stop whose length is evenly spread over this range.
@@ -37,4 +37,4 @@ private:
     double survived_ = 0;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

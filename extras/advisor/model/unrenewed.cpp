@@ -8,7 +8,7 @@
 #include <iterator>
 #include <numbers>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr int job_slices = 32;
@@ -28,17 +28,19 @@ void add_pause_rates(const Source& pauses, double stretch, std::vector<PauseRate
     const auto add = [&](Duration from, Duration to, double a_second) {
         const int parts = from == to ? 1 : 128;
         for (int i = 0; i < parts; ++i)
-            all.push_back({(in_seconds(from) + in_seconds(to - from) * (i + 0.5) / parts) * stretch,
-                           a_second / parts});
+            all.push_back(
+                {(lease::in_seconds(from) + lease::in_seconds(to - from) * (i + 0.5) / parts) *
+                     stretch,
+                 a_second / parts});
     };
-    const data::Series& series = pauses.series;
+    const logs::Series& series = pauses.series;
     if (series.observed.ns <= 0) {
         if (pauses.per_day > 0) add(pauses.shortest, pauses.longest, pauses.per_day / 86'400);
         return;
     }
-    const double once = 1 / in_seconds(series.observed);
-    for (const data::Point& point : series.points) add(point.length, point.length, once);
-    for (const data::Bucket& bucket : series.buckets)
+    const double once = 1 / lease::in_seconds(series.observed);
+    for (const logs::Point& point : series.points) add(point.length, point.length, once);
+    for (const logs::Bucket& bucket : series.buckets)
         if (bucket.count > 0)
             add(bucket.above, bucket.up_to == Duration::max() ? bucket.above : bucket.up_to,
                 static_cast<double>(bucket.count) * once);
@@ -61,8 +63,8 @@ double chance_below(double low, double high, double deviation) {
 }  // namespace
 
 JobTimes::JobTimes(const Jobs& jobs, const Source& pauses, double stretch)
-    : shortest_s_(in_seconds(jobs.shortest) * stretch),
-      longest_s_(in_seconds(jobs.longest) * stretch),
+    : shortest_s_(lease::in_seconds(jobs.shortest) * stretch),
+      longest_s_(lease::in_seconds(jobs.longest) * stretch),
       sums_(1) {
     std::vector<PauseRate> all;
     for (const Source* part : parts_of(pauses)) add_pause_rates(*part, stretch, all);
@@ -158,8 +160,9 @@ double wait_after_crash_s(const Jobs& jobs, double ttl_s) {
     double waits = 0;
     double work = 0;
     for (int i = 0; i < job_slices; ++i) {
-        const double work_s = in_seconds(jobs.shortest) +
-                              in_seconds(jobs.longest - jobs.shortest) * (i + 0.5) / job_slices;
+        const double work_s =
+            lease::in_seconds(jobs.shortest) +
+            lease::in_seconds(jobs.longest - jobs.shortest) * (i + 0.5) / job_slices;
         const double held_s = std::min(work_s, ttl_s);
         waits += held_s * (ttl_s - held_s / 2);
         work += work_s;
@@ -167,4 +170,4 @@ double wait_after_crash_s(const Jobs& jobs, double ttl_s) {
     return waits / work;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -6,7 +6,7 @@
 
 /// A lock that is taken once for each job and never renewed, such as SET NX PX or the visibility
 /// timeout of a queue. A job loses it if its work and its pauses together outlast the TTL.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// The work of a job takes from `shortest` to `longest`, evenly spread.
 struct Jobs {
@@ -49,4 +49,4 @@ private:
 /// often than a short one.
 double wait_after_crash_s(const Jobs& jobs, double ttl_s);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

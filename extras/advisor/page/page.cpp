@@ -17,7 +17,7 @@
 #include <algorithm>
 #include <string_view>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// Returns the length of the first sentence, including its full stop.
@@ -39,7 +39,7 @@ std::string_view sign_of(Met met) {
     return R"(<span class="sign unknown" aria-hidden="true">?</span>)";
 }
 
-std::string words_of(const Want& want, const Judged& judged, Duration observed) {
+std::string words_of(const lease::Want& want, const Judged& judged, Duration observed) {
     const std::string value = amount_text(want, judged.value);
     const std::string most =
         amount_text(want, judged.most) == "?" ? "anything" : amount_text(want, judged.most);
@@ -96,12 +96,12 @@ public:
 private:
     void section(std::string_view title) { out_ += fmt::format("<h2>{}</h2>\n", title); }
     void paragraph(std::string_view text, std::string_view style = "") {
-        out_ += style.empty() ? fmt::format("<p>{}</p>\n", escaped(text))
-                              : fmt::format("<p class=\"{}\">{}</p>\n", style, escaped(text));
+        out_ += style.empty() ? fmt::format("<p>{}</p>\n", text::escaped(text))
+                              : fmt::format("<p class=\"{}\">{}</p>\n", style, text::escaped(text));
     }
 
     void put_head() {
-        out_ += page_head("What each length of a lease costs");
+        out_ += lease::page_head("What each length of a lease costs");
         const std::size_t count = sweep_.results.size();
         std::string facts =
             fmt::format("{} {}, each simulated for up to {}, seed {}. ", count,
@@ -169,7 +169,7 @@ private:
             (at_once ? first : rest) += fmt::format(
                 "<li>{}{}</li>\n",
                 line.label == "warning" || line.label == "next" ? "" : line.label + ": ",
-                escaped(line.text));
+                text::escaped(line.text));
         }
         if (!first.empty()) out_ += "<ul class=\"warnings\">\n" + first + "</ul>\n";
         if (!rest.empty())
@@ -190,7 +190,7 @@ private:
                 paragraph("Assumed: " + line.text + ".");
             else if (line.kind == Kind::BreakEven ||
                      (detail && line.rank == AnswerLine::Rank::Verbose))
-                weighing += fmt::format("<p>{}</p>\n", escaped(line.text));
+                weighing += fmt::format("<p>{}</p>\n", text::escaped(line.text));
             else if (detail || line.kind == Kind::Item || line.kind == Kind::Checked)
                 paragraph(line.text, line.indented ? "item" : "");
         }
@@ -208,7 +208,7 @@ private:
         std::string_view rest = conclusions_.emitted;
         while (!rest.empty()) {
             const std::size_t end = std::min(rest.find('\n'), rest.size());
-            out_ += escaped(rest.substr(0, end)) + "\n";
+            out_ += text::escaped(rest.substr(0, end)) + "\n";
             rest.remove_prefix(std::min(end + 1, rest.size()));
         }
         out_ += "</pre>\n";
@@ -225,44 +225,45 @@ private:
         const SettingResult& judged_one =
             recommended_ != nullptr ? *recommended_ : sweep_.results[conclusions_.answer.nearest];
         out_ += "<ul class=\"wants\">\n";
-        for (const Want& want : conclusions_.wants) {
+        for (const lease::Want& want : conclusions_.wants) {
             const Judged judged = judge(want, judged_one.figures, sweep_.observed);
             out_ += fmt::format("<li>{}<span><strong>{}</strong>: {}</span></li>\n",
-                                sign_of(judged.met), escaped(want.text),
-                                escaped(words_of(want, judged, sweep_.observed)));
+                                sign_of(judged.met), text::escaped(want.text),
+                                text::escaped(words_of(want, judged, sweep_.observed)));
         }
         out_ += "</ul>\n";
     }
 
-    void put_drawing(const Drawing& drawing, std::string_view heading) {
+    void put_drawing(const lease::Drawing& drawing, std::string_view heading) {
         const bool broad = drawing.width > 640;
         out_ += fmt::format("<figure id=\"{}\"{}>\n{}", drawing.name,
                             broad ? " class=\"broad\"" : "", heading);
         if (broad)
             out_ += fmt::format("<div class=\"scroll\"><div style=\"min-width:{:.0f}px\">\n",
                                 drawing.width * 0.8);
-        out_ += svg_of(drawing.canvas, drawing.width, drawing.height, drawing.title, false);
+        out_ += plot::svg_of(drawing.canvas, drawing.width, drawing.height, drawing.title, false);
         if (broad) out_ += "</div></div>\n";
-        out_ += fmt::format("<figcaption>{}</figcaption>\n</figure>\n", escaped(drawing.caption));
+        out_ +=
+            fmt::format("<figcaption>{}</figcaption>\n</figure>\n", text::escaped(drawing.caption));
     }
 
     void put_plots() {
         out_ += "<div class=\"plots\">\n" + lost_time_figure(sweep_, conclusions_);
-        for (const Drawing& drawing : drawings_)
+        for (const lease::Drawing& drawing : drawings_)
             if (drawing.name != "defaults")
-                put_drawing(drawing, fmt::format("<h2>{}</h2>\n", escaped(drawing.title)));
+                put_drawing(drawing, fmt::format("<h2>{}</h2>\n", text::escaped(drawing.title)));
         out_ += "</div>\n";
     }
 
     void put_defaults() {
-        const auto defaults = std::ranges::find(drawings_, "defaults", &Drawing::name);
+        const auto defaults = std::ranges::find(drawings_, "defaults", &lease::Drawing::name);
         if (defaults == drawings_.end()) return;
         section(defaults->title);
         put_drawing(*defaults, "");
     }
 
     void put_harm(const SettingResult& result, std::string_view name) {
-        out_ += fmt::format("<h3>At {}{}</h3>\n", escaped(setting_text(result.setting)),
+        out_ += fmt::format("<h3>At {}{}</h3>\n", text::escaped(setting_text(result.setting)),
                             name.empty() ? "" : fmt::format(", {}", name));
         out_ += harm_table(result);
     }
@@ -339,15 +340,15 @@ private:
             fmt::format("The same command with the same build gives the same figures. Seed {}.",
                         sweep_.seed),
             "hint");
-        out_ += fmt::format("<pre>{}{}</pre>\n", escaped(conclusions_.command),
-                            escaped(conclusions_.asked));
+        out_ += fmt::format("<pre>{}{}</pre>\n", text::escaped(conclusions_.command),
+                            text::escaped(conclusions_.asked));
     }
 
     const Sweep& sweep_;
     const Conclusions& conclusions_;
     const SettingResult* recommended_;
     const std::vector<AnswerLine> lines_;
-    const std::vector<Drawing> drawings_;
+    const std::vector<lease::Drawing> drawings_;
     bool wants_put_ = false;
     std::string out_;
 };
@@ -358,4 +359,4 @@ std::string sweep_page(const Sweep& sweep, const Conclusions& conclusions) {
     return Page(sweep, conclusions).make();
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -13,7 +13,7 @@
 #include <array>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 struct CostUnit {
@@ -44,9 +44,9 @@ std::string head_text(const SettingResult& result, const Sweep& sweep, Conclusio
         true;  // the reader has the price before their eyes
     std::string text = support_of(sweep, conclusions).is_full() ? "answer" : "answer open";
     for (const AnswerLine& line : head_lines(result, sweep, conclusions))
-        text += "&#10;" + escaped(line.text);
+        text += "&#10;" + text::escaped(line.text);
     for (const AnswerLine& line : remedy_lines(result, sweep, conclusions))
-        if (line.kind == AnswerLine::Kind::Warning) text += "&#10;" + escaped(line.text);
+        if (line.kind == AnswerLine::Kind::Warning) text += "&#10;" + text::escaped(line.text);
     return text;
 }
 
@@ -60,11 +60,11 @@ std::string lost_time_row(const SettingResult& result, std::string_view kind, bo
         R"(data-kind="{}" data-allowed="{}" data-lease="{}" data-losses="{}" data-with-margin="{}" )"
         R"(data-unseen="{}" data-crash="{}" data-deploy="{}" data-surcharge="{}" data-head="{}" )"
         R"(data-outdoes-now="{}" data-title="{}")",
-        kind, allowed, in_seconds(result.setting.lease), one.losses, one.losses_with_margin,
+        kind, allowed, lease::in_seconds(result.setting.lease), one.losses, one.losses_with_margin,
         one.unseen, one.crash_wait, one.deploy_wait,
-        kind == "unlisted" ? surcharge_of(result.setting) : one.surcharge,
+        kind == "unlisted" ? lease::surcharge_of(result.setting) : one.surcharge,
         head_text(result, sweep, conclusions), chooser.outdoes_now(one),
-        escaped(spot_title(result)));
+        text::escaped(spot_title(result)));
     std::string_view remark = is_now ? "now" : kind == "unlisted" ? "not listed" : "";
     if (!allowed) remark = is_now ? "now, ruled out" : "ruled out";
     const bool is_kept = !cannot_be_kept(result);
@@ -75,10 +75,11 @@ std::string lost_time_row(const SettingResult& result, std::string_view kind, bo
         R"(<td class="left remark">{}</td></tr>)"
         "\n",
         data, &result == recommended_setting(sweep, conclusions) ? R"( class="winner")" : "",
-        is_shown ? "" : R"( hidden="")", escaped(setting_label(result.setting, sweep)),
-        survived_text(one.pause_survived), survived_text(one.outage_survived),
-        takeover_text(result), is_kept ? number_text(one.losses) : "-", number_text(one.unseen),
-        cost_text(lost_time(result, sweep, conclusions.answer.prices)), remark);
+        is_shown ? "" : R"( hidden="")", text::escaped(setting_label(result.setting, sweep)),
+        lease::survived_text(one.pause_survived), lease::survived_text(one.outage_survived),
+        takeover_text(result), is_kept ? lease::number_text(one.losses) : "-",
+        lease::number_text(one.unseen),
+        lease::cost_text(lost_time(result, sweep, conclusions.answer.prices)), remark);
 }
 
 }  // namespace
@@ -135,4 +136,4 @@ std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions)
         body, conclusions.wants.empty() ? "" : ", or may miss a target");
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -10,7 +10,7 @@
 #include <cmath>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 using Row = TableRow;
@@ -36,26 +36,27 @@ bool delays(const std::vector<Row>& rows) {
 }
 
 std::string cell(const std::string& text, std::string_view style = "") {
-    if (style.empty()) return fmt::format("<td>{}</td>", escaped(text));
-    return fmt::format(R"(<td class="{}">{}</td>)", style, escaped(text));
+    if (style.empty()) return fmt::format("<td>{}</td>", text::escaped(text));
+    return fmt::format(R"(<td class="{}">{}</td>)", style, text::escaped(text));
 }
 
 /// Formats an interval with a dash, for table columns.
-std::string short_interval(const Interval& interval) {
+std::string short_interval(const lease::Interval& interval) {
     if (!std::isfinite(interval.high)) return interval_text(interval);
-    const std::string low = number_text(interval.low);
-    const std::string high = number_text(interval.high);
+    const std::string low = lease::number_text(interval.low);
+    const std::string high = lease::number_text(interval.high);
     return low == high ? low : fmt::format("{}\u2013{}", low, high);
 }
 
 std::string strong(const std::string& text) {
-    return fmt::format("<td><strong>{}</strong></td>", escaped(text));
+    return fmt::format("<td><strong>{}</strong></td>", text::escaped(text));
 }
 
 std::string head(std::string_view name, std::string_view unit, std::string_view style = "") {
     return fmt::format(R"(<th scope="col"{}>{}{}</th>)",
-                       style.empty() ? "" : fmt::format(R"( class="{}")", style), escaped(name),
-                       unit.empty() ? "" : fmt::format("<small>{}</small>", escaped(unit)));
+                       style.empty() ? "" : fmt::format(R"( class="{}")", style),
+                       text::escaped(name),
+                       unit.empty() ? "" : fmt::format("<small>{}</small>", text::escaped(unit)));
 }
 
 /// Draws a bar that fills this share of the column.
@@ -76,11 +77,11 @@ double share_of_losses(double losses, double most, double least) {
 }
 
 std::string row_head(const Row& row, bool with_delay) {
-    const Setting& setting = row.result->setting;
+    const lease::Setting& setting = row.result->setting;
     std::string out = fmt::format(
         R"(<tr{}><th scope="row"><span class="key">{}</span><span class="role">{}</span></th>)",
         row.role ? fmt::format(R"( class="{}")", style_of(row)) : "", length_text(setting.lease),
-        escaped(name_of(row)));
+        text::escaped(name_of(row)));
     out +=
         cell(length_text(setting.stops_working_after())) + cell(length_text(setting.renew_every));
     if (with_delay) out += cell(length_text(setting.lock_delay));
@@ -119,13 +120,14 @@ std::string deciding_table(const Sweep& sweep, const Conclusions& conclusions) {
     std::string body;
     for (const Row& row : rows) {
         const Figures& f = row.result->figures;
-        body += row_head(row, with_delay) + strong(number_text(f.losses.value)) +
+        body += row_head(row, with_delay) + strong(lease::number_text(f.losses.value)) +
                 meter(share_of_losses(f.losses.value, most, least)) +
                 cell(short_interval(f.losses.simulation)) + cell(data_text(sweep, f.losses)) +
-                strong(number_text(f.crash_p99.value)) + meter(f.crash_p99.value / longest) +
+                strong(lease::number_text(f.crash_p99.value)) + meter(f.crash_p99.value / longest) +
                 cell(short_interval(f.crash_p99.simulation)) +
-                cell(short_interval(f.crash_p99.data)) + cell(number_text(f.release_p99.value)) +
-                cell(length_text(f.outage_borne)) + "</tr>\n";
+                cell(short_interval(f.crash_p99.data)) +
+                cell(lease::number_text(f.release_p99.value)) + cell(length_text(f.outage_borne)) +
+                "</tr>\n";
     }
     return table(setting_heads(with_delay) + head("expired", "a month") + head("", "log") +
                      head("simulation", "95%") + head("data", "95%") + head("crash p99", "s") +
@@ -144,12 +146,13 @@ std::string other_table(const Sweep& sweep, const Conclusions& conclusions) {
         for (const Figure* figure :
              {&f.stood_down, &f.taken_over, &f.refused_writes, &f.double_belief, &f.crash_mean,
               &f.crash_p50, &f.crash_worst, &f.release_p50, &f.release_worst})
-            body += cell(number_text(figure->value));
-        body += cell(share_text(f.without_holder.value)) + cell(number_text(f.renewals.value)) +
-                cell(number_text(f.failover_adds.value)) +
+            body += cell(lease::number_text(figure->value));
+        body += cell(share_text(f.without_holder.value)) +
+                cell(lease::number_text(f.renewals.value)) +
+                cell(lease::number_text(f.failover_adds.value)) +
                 cell(fmt::format("{:.3f}", f.skew_ratio)) + cell(length_text(f.skew)) +
-                cell(harness::grouped(row.result->counts.losses)) +
-                cell(harness::long_span_text(row.result->simulated)) + "</tr>\n";
+                cell(text::grouped(row.result->counts.losses)) +
+                cell(text::long_span_text(row.result->simulated)) + "</tr>\n";
     }
     return table(setting_heads(with_delay) + head("stopped working", "a month") +
                      head("taken over", "a month") + head("refused writes", "a month") +
@@ -168,14 +171,14 @@ std::string harm_table(const SettingResult& result) {
     for (const Harm& harm : result.harms) {
         const double share =
             harm.times > 0 ? static_cast<double>(harm.losses) / static_cast<double>(harm.times) : 0;
-        body += fmt::format(R"(<tr><th scope="row">{}</th>)", to_string(harm.kind)) +
-                strong((harm.where.empty() ? "from " : "") + harness::span_text(harm.length)) +
-                cell(fmt::format("{} of {}", harness::grouped(harm.losses),
-                                 harness::grouped(harm.times))) +
-                meter(share) +
-                cell(harm.where.empty() ? "assumed, not from a log" : harm.where,
-                     harm.where.empty() ? "left wrap soft" : "left wrap") +
-                "</tr>\n";
+        body +=
+            fmt::format(R"(<tr><th scope="row">{}</th>)", to_string(harm.kind)) +
+            strong((harm.where.empty() ? "from " : "") + text::span_text(harm.length)) +
+            cell(fmt::format("{} of {}", text::grouped(harm.losses), text::grouped(harm.times))) +
+            meter(share) +
+            cell(harm.where.empty() ? "assumed, not from a log" : harm.where,
+                 harm.where.empty() ? "left wrap soft" : "left wrap") +
+            "</tr>\n";
     }
     return table(head("what", "", "left") + head("length", "") + head("cost the lease", "times") +
                      head("", "share") + head("where", "", "left"),
@@ -185,7 +188,7 @@ std::string harm_table(const SettingResult& result) {
 std::string account_table(const Sweep& sweep) {
     std::string body;
     for (const AccountLine& line : account_lines(sweep))
-        body += fmt::format(R"(<tr><th scope="row">{}</th>)", escaped(line.source)) +
+        body += fmt::format(R"(<tr><th scope="row">{}</th>)", text::escaped(line.source)) +
                 cell(line.kind, line.kind == "unreadable" ? "left sign no" : "left soft") +
                 cell(line.text, "left wrap") + "</tr>\n";
     return table(head("source", "", "left") + head("kind", "", "left") + head("what", "", "left"),
@@ -198,7 +201,7 @@ std::string input_table(const Sweep& sweep) {
         sweep.inputs, [](const Input& input) { return !input.longest_where.empty(); });
     std::string body;
     for (const Input& input : sweep.inputs)
-        body += fmt::format(R"(<tr><th scope="row">{}</th>)", escaped(input.name)) +
+        body += fmt::format(R"(<tr><th scope="row">{}</th>)", text::escaped(input.name)) +
                 cell(input.said, "left wrap") + cell(input.about, "left wrap") +
                 (places ? cell(input.longest_where, "left wrap") : "") + "</tr>\n";
     return table(head("source", "", "left") + head("as given", "", "left") +
@@ -207,4 +210,4 @@ std::string input_table(const Sweep& sweep) {
                  body);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

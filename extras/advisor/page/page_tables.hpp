@@ -5,7 +5,7 @@
 #include <string>
 
 /// The tables of the HTML page.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// One row for each setting and each marked default. Shows the figures that decide, with both
 /// intervals.
@@ -18,4 +18,4 @@ std::string input_table(const Sweep& sweep);
 /// The skipped lines and the notes of all inputs.
 std::string account_table(const Sweep& sweep);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// True if a plot of losses against takeovers has more than one setting to compare.
@@ -20,8 +20,8 @@ bool worth_comparing(const Sweep& sweep) {
 Sweep without_far_leases(Sweep sweep, const Conclusions& conclusions) {
     const Answer& answer = conclusions.answer;
     if (!sweep.searched || answer.nearest >= sweep.results.size()) return sweep;
-    const Duration longest =
-        std::max(seconds(round_leases_s.back()), sweep.results[answer.nearest].setting.lease * 2);
+    const Duration longest = std::max(seconds(lease::round_leases_s.back()),
+                                      sweep.results[answer.nearest].setting.lease * 2);
     // They come last, so the positions in the answer stay valid.
     while (sweep.results.back().setting.lease > longest &&
            sweep.results.size() > answer.nearest + 1)
@@ -31,9 +31,9 @@ Sweep without_far_leases(Sweep sweep, const Conclusions& conclusions) {
 
 }  // namespace
 
-std::vector<Drawing> drawings(const Sweep& whole, const Conclusions& conclusions) {
+std::vector<lease::Drawing> drawings(const Sweep& whole, const Conclusions& conclusions) {
     const Sweep sweep = without_far_leases(whole, conclusions);
-    std::vector<Drawing> all;
+    std::vector<lease::Drawing> all;
     if (sweep.results.empty()) return all;
     if (sweep.axes.size() == 2) {
         all.push_back(map_drawing(sweep, conclusions, "losses"));
@@ -54,8 +54,8 @@ std::vector<Drawing> drawings(const Sweep& whole, const Conclusions& conclusions
     return all;
 }
 
-std::vector<Plot> plots(const Sweep& sweep, const Conclusions& conclusions) {
-    return plots_of(drawings(sweep, conclusions));
+std::vector<lease::Plot> plots(const Sweep& sweep, const Conclusions& conclusions) {
+    return lease::plots_of(drawings(sweep, conclusions));
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
-Frame frame_of(const Sweep& sweep, const std::vector<Spot>& marked) {
-    Extent x;
-    Extent y;
+plot::Frame frame_of(const Sweep& sweep, const std::vector<Spot>& marked) {
+    plot::Extent x;
+    plot::Extent y;
     const auto take = [&](const SettingResult& result) {
         x.take(result.figures.losses.value);
         y.take(result.figures.crash_p99.value);
@@ -19,27 +19,27 @@ Frame frame_of(const Sweep& sweep, const std::vector<Spot>& marked) {
     x.low = std::max(x.low, 0.01);
     x.widen(4, 1.3);
     y.widen(2, 1.25);
-    Frame frame;
-    frame.x =
-        Scale::with_zero(x.low, x.high, plot_area.left + zero_lift, plot_area.right, zero_band);
-    frame.y = Scale::of(y.low, y.high, plot_area.bottom, plot_area.top);
+    plot::Frame frame;
+    frame.x = plot::Scale::with_zero(x.low, x.high, plot::plot_area.left + plot::zero_lift,
+                                     plot::plot_area.right, plot::zero_band);
+    frame.y = plot::Scale::of(y.low, y.high, plot::plot_area.bottom, plot::plot_area.top);
     return frame;
 }
 
-void draw_front(Drawing& out, const Sweep& sweep, std::vector<Spot> marked) {
-    const Frame frame = frame_of(sweep, marked);
+void draw_front(lease::Drawing& out, const Sweep& sweep, std::vector<Spot> marked) {
+    const plot::Frame frame = frame_of(sweep, marked);
     const auto place = [&frame](const SettingResult& result) {
         return frame.at(result.figures.losses.value, result.figures.crash_p99.value);
     };
-    Canvas& canvas = out.canvas;
-    draw_axes(canvas, frame, "expiries a month", "crash takeover p99, s");
-    Legend legend(canvas);
-    legend.add(Legend::Sign::Dot, "a setting");
-    legend.add(Legend::Sign::Line, "no setting is better in both");
+    plot::Canvas& canvas = out.canvas;
+    plot::draw_axes(canvas, frame, "expiries a month", "crash takeover p99, s");
+    plot::Legend legend(canvas);
+    legend.add(plot::Legend::Sign::Dot, "a setting");
+    legend.add(plot::Legend::Sign::Line, "no setting is better in both");
     if (std::ranges::count(marked, Role::Known, &Spot::role) > 0)
-        legend.add(Legend::Sign::Diamond, "default");
-    Labels labels(plot_area);
-    std::vector<Place> line;
+        legend.add(plot::Legend::Sign::Diamond, "default");
+    plot::Labels labels(plot::plot_area);
+    std::vector<plot::Place> line;
     for (const std::size_t i : front(sweep)) line.push_back(place(sweep.results[i]));
     canvas.polyline(line, "series");
     for (std::size_t i = 1; i < line.size(); ++i) labels.avoid_line(line[i - 1], line[i], 0.5);
@@ -61,8 +61,9 @@ void draw_front(Drawing& out, const Sweep& sweep, std::vector<Spot> marked) {
 
 }  // namespace
 
-Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions) {
-    Drawing out{"front", "Expiries against takeover time", "", plot_width, plot_height, {}};
+lease::Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions) {
+    lease::Drawing out{
+        "front", "Expiries against takeover time", "", plot::plot_width, plot::plot_height, {}};
     draw_front(out, sweep, own_spots(sweep, conclusions));
     out.caption =
         "Lower and further left is better. Along the line, fewer expiries cost a longer takeover. "
@@ -70,8 +71,9 @@ Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions) {
     return out;
 }
 
-Drawing defaults_drawing(const Sweep& sweep, const Conclusions& conclusions) {
-    Drawing out{"defaults", "The defaults of other systems", "", plot_width, plot_height, {}};
+lease::Drawing defaults_drawing(const Sweep& sweep, const Conclusions& conclusions) {
+    lease::Drawing out{
+        "defaults", "The defaults of other systems", "", plot::plot_width, plot::plot_height, {}};
     std::vector<Spot> known = spots(sweep, conclusions);
     std::erase_if(known, [](const Spot& spot) { return spot.role != Role::Known; });
     draw_front(out, sweep, std::move(known));
@@ -81,4 +83,4 @@ Drawing defaults_drawing(const Sweep& sweep, const Conclusions& conclusions) {
     return out;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr double left = 64;
@@ -19,7 +19,7 @@ constexpr int shades = 6;
 std::vector<Duration> values_of(const Sweep& sweep, const std::string& axis) {
     std::vector<Duration> values;
     for (const SettingResult& result : sweep.results)
-        values.push_back(parameter(result.setting, axis));
+        values.push_back(lease::parameter(result.setting, axis));
     std::ranges::sort(values);
     values.erase(std::unique(values.begin(), values.end()), values.end());
     return values;
@@ -37,7 +37,8 @@ std::string name_of(const std::string& axis) {
 
 class Map {
 public:
-    Map(const Sweep& sweep, const Conclusions& conclusions, const Metric& metric, Drawing& out)
+    Map(const Sweep& sweep, const Conclusions& conclusions, const lease::Metric& metric,
+        lease::Drawing& out)
         : sweep_(sweep),
           conclusions_(conclusions),
           metric_(metric),
@@ -46,8 +47,8 @@ public:
           up_(values_of(sweep, other_axis(sweep))) {
         const auto columns = static_cast<double>(across_.size());
         const auto rows = static_cast<double>(up_.size());
-        column_ = std::max(least_column, (plot_width - left - 12) / columns);
-        row_ = std::max(least_row, (plot_height - top - below) / rows);
+        column_ = std::max(least_column, (plot::plot_width - left - 12) / columns);
+        row_ = std::max(least_row, (plot::plot_height - top - below) / rows);
         out.width = left + column_ * columns + 12;
         out.height = top + row_ * rows + below;
         for (const SettingResult& result : sweep.results) values_.take(value(result));
@@ -81,12 +82,12 @@ private:
     double value(const SettingResult& result) const {
         return (result.figures.*figure_of(metric_)).value;
     }
-    Place corner(double column, double row) const {
+    plot::Place corner(double column, double row) const {
         return {left + column * column_, top + (static_cast<double>(up_.size()) - 1 - row) * row_};
     }
-    Place corner_of(const Setting& setting) const {
-        return corner(place_of(across_, parameter(setting, main_axis(sweep_))),
-                      place_of(up_, parameter(setting, other_axis(sweep_))));
+    plot::Place corner_of(const lease::Setting& setting) const {
+        return corner(place_of(across_, lease::parameter(setting, main_axis(sweep_))),
+                      place_of(up_, lease::parameter(setting, other_axis(sweep_))));
     }
     /// Returns the shade of a value on a logarithmic scale: equal steps are equal ratios.
     int shade(double value) const {
@@ -96,12 +97,12 @@ private:
         return 1 + std::min(shades - 2, static_cast<int>(share * (shades - 1)));
     }
     void draw_cell(const SettingResult& result) {
-        const Place at = corner_of(result.setting);
+        const plot::Place at = corner_of(result.setting);
         canvas_.open("setting", spot_title(result));
         canvas_.rect({at.x + 0.5, at.y + 0.5}, column_ - 1, row_ - 1,
                      fmt::format("heat{}", shade(value(result))));
         canvas_.text({at.x + column_ / 2, at.y + row_ / 2 + (named(result) ? -2 : 5)},
-                     number_text(value(result)),
+                     lease::number_text(value(result)),
                      fmt::format("cell mid on{}", shade(value(result))));
         canvas_.close();
     }
@@ -113,7 +114,7 @@ private:
     void draw_pick() {
         const auto picked = pick(sweep_, conclusions_);
         if (!picked) return;
-        const Place at = corner_of(sweep_.results[picked->position].setting);
+        const plot::Place at = corner_of(sweep_.results[picked->position].setting);
         canvas_.rect({at.x + 1, at.y + 1}, column_ - 2, row_ - 2, "pick-halo");
         canvas_.rect({at.x + 1, at.y + 1}, column_ - 2, row_ - 2, "pick");
         if (named(sweep_.results[picked->position]))
@@ -124,21 +125,22 @@ private:
 
     const Sweep& sweep_;
     const Conclusions& conclusions_;
-    const Metric& metric_;
-    Canvas& canvas_;
+    const lease::Metric& metric_;
+    plot::Canvas& canvas_;
     std::vector<Duration> across_;
     std::vector<Duration> up_;
     double column_ = least_column;
     double row_ = least_row;
-    Extent values_;
+    plot::Extent values_;
 };
 
 }  // namespace
 
-Drawing map_drawing(const Sweep& sweep, const Conclusions& conclusions, const std::string& metric) {
-    const auto found = std::ranges::find(metrics(), metric, &Metric::name);
+lease::Drawing map_drawing(const Sweep& sweep, const Conclusions& conclusions,
+                           const std::string& metric) {
+    const auto found = std::ranges::find(lease::metrics(), metric, &lease::Metric::name);
     const bool losses = metric == "losses";
-    Drawing out{
+    lease::Drawing out{
         losses ? "map-losses" : "map-takeover",
         losses ? "Expiries a month for each setting" : "Crash takeover p99 for each setting",
         "",
@@ -155,4 +157,4 @@ Drawing map_drawing(const Sweep& sweep, const Conclusions& conclusions, const st
     return out;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

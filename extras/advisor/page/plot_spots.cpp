@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 std::string_view role_name(Role role) {
     switch (role) {
@@ -90,10 +90,10 @@ std::string spot_title(const SettingResult& result) {
     return fmt::format(
         "{}: {} expiries a month (simulation {}, data {}), crash takeover p99 {} (simulation {}, "
         "data {})",
-        setting_text(result.setting), number_text(f.losses.value),
+        setting_text(result.setting), lease::number_text(f.losses.value),
         interval_text(f.losses.simulation), interval_text(f.losses.data),
         seconds_text(f.crash_p99.value), interval_text(f.crash_p99.simulation),
         interval_text(f.crash_p99.data));
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// Why a setting is marked in plots and tables.
 enum class Role {
@@ -58,4 +58,4 @@ std::string other_axis(const Sweep& sweep);
 /// its p99 takeover time, with confidence intervals.
 std::string spot_title(const SettingResult& result);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

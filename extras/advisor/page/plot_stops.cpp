@@ -7,15 +7,15 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// Returns where the bar of a bucket begins. A bucket without a lower bound begins at a third of
 /// its upper bound.
-double low_of(const data::Bucket& bucket) {
-    return in_seconds(bucket.above.ns > 0 ? bucket.above : bucket.up_to / 3);
+double low_of(const logs::Bucket& bucket) {
+    return lease::in_seconds(bucket.above.ns > 0 ? bucket.above : bucket.up_to / 3);
 }
-bool endless(const data::Bucket& bucket) {
+bool endless(const logs::Bucket& bucket) {
     return bucket.up_to == Duration::max();
 }
 
@@ -34,15 +34,15 @@ std::vector<Limit> limits_of(const Sweep& sweep, const Conclusions& conclusions,
     const SettingResult* result = picked      ? &sweep.results[picked->position]
                                   : sweep.now ? &*sweep.now
                                               : &sweep.results[best.back()];
-    const Setting& setting = result->setting;
+    const lease::Setting& setting = result->setting;
     std::vector<Limit> limits;
     if (outages && result->figures.outage_borne.ns > 0)
         limits.push_back({fmt::format("survived {} s", length_text(result->figures.outage_borne)),
-                          in_seconds(result->figures.outage_borne), "limit-soft"});
+                          lease::in_seconds(result->figures.outage_borne), "limit-soft"});
     limits.push_back({fmt::format("stops working {} s", length_text(setting.stops_working_after())),
-                      in_seconds(setting.stops_working_after()), "limit-soft"});
+                      lease::in_seconds(setting.stops_working_after()), "limit-soft"});
     limits.push_back({fmt::format("lease {} s", length_text(setting.lease)),
-                      in_seconds(setting.lease), "limit"});
+                      lease::in_seconds(setting.lease), "limit"});
     return limits;
 }
 
@@ -52,8 +52,8 @@ std::string length_tick(double seconds) {
     return fmt::format("{:.4g} us", seconds * 1e6);
 }
 
-void draw_length_axes(Canvas& canvas, const Frame& frame, const std::string& name) {
-    const Box& area = frame.area;
+void draw_length_axes(plot::Canvas& canvas, const plot::Frame& frame, const std::string& name) {
+    const plot::Box& area = frame.area;
     for (const double value : frame.x.ticks(8)) {
         const double x = frame.x.at(value);
         canvas.line({x, area.bottom}, {x, area.bottom + 4}, "axis");
@@ -62,44 +62,45 @@ void draw_length_axes(Canvas& canvas, const Frame& frame, const std::string& nam
     for (const double value : frame.y.ticks(6)) {
         const double y = frame.y.at(value);
         canvas.line({area.left, y}, {area.right, y}, "grid");
-        canvas.text({area.left - 6, y + 5}, tick_text(value), "tick end");
+        canvas.text({area.left - 6, y + 5}, plot::tick_text(value), "tick end");
     }
     canvas.line({area.left, area.bottom}, {area.right, area.bottom}, "axis");
     canvas.text({(area.left + area.right) / 2, area.bottom + 40}, "length", "title mid");
     canvas.text({2, 16}, "number of " + name + " in the log", "title");
 }
 
-Frame frame_of(const Input& input, const std::vector<Limit>& limits) {
-    Extent x;
+plot::Frame frame_of(const Input& input, const std::vector<Limit>& limits) {
+    plot::Extent x;
     double most = 10;
-    for (const data::Bucket& bucket : input.lengths) {
+    for (const logs::Bucket& bucket : input.lengths) {
         if (bucket.count == 0) continue;
-        x.take(endless(bucket) ? in_seconds(bucket.above) * 3 : in_seconds(bucket.up_to));
+        x.take(endless(bucket) ? lease::in_seconds(bucket.above) * 3
+                               : lease::in_seconds(bucket.up_to));
         x.take(low_of(bucket));
         most = std::max(most, static_cast<double>(bucket.count));
     }
-    x.take(in_seconds(input.longest));
+    x.take(lease::in_seconds(input.longest));
     for (const Limit& limit : limits) x.take(limit.seconds * 1.3);
     x.widen(3, 1.1);
-    Frame frame;
+    plot::Frame frame;
     frame.area.top = 84;  // room for the labels of the limits
-    frame.x = Scale::of(x.low, x.high, frame.area.left, frame.area.right);
-    frame.y = Scale::with_zero(1, most * 6, frame.area.bottom, frame.area.top, 18);
+    frame.x = plot::Scale::of(x.low, x.high, frame.area.left, frame.area.right);
+    frame.y = plot::Scale::with_zero(1, most * 6, frame.area.bottom, frame.area.top, 18);
     return frame;
 }
 
-void draw_bars(Canvas& canvas, const Frame& frame, const Input& input) {
-    for (const data::Bucket& bucket : input.lengths) {
+void draw_bars(plot::Canvas& canvas, const plot::Frame& frame, const Input& input) {
+    for (const logs::Bucket& bucket : input.lengths) {
         if (bucket.count == 0) continue;
         const double left = frame.x.at(low_of(bucket));
         const double right =
-            endless(bucket) ? frame.area.right : frame.x.at(in_seconds(bucket.up_to));
+            endless(bucket) ? frame.area.right : frame.x.at(lease::in_seconds(bucket.up_to));
         const double top = frame.y.at(static_cast<double>(bucket.count));
         canvas.open("setting",
-                    fmt::format("{} of {} to {}", harness::grouped(bucket.count),
-                                seconds_text(in_seconds(bucket.above)),
+                    fmt::format("{} of {} to {}", text::grouped(bucket.count),
+                                seconds_text(lease::in_seconds(bucket.above)),
                                 endless(bucket) ? std::string("any length")
-                                                : seconds_text(in_seconds(bucket.up_to))));
+                                                : seconds_text(lease::in_seconds(bucket.up_to))));
         canvas.rect({left + 0.5, top}, std::max(1.0, right - left - 1), frame.area.bottom - top,
                     endless(bucket) ? "bar endless" : "bar");
         canvas.close();
@@ -107,11 +108,11 @@ void draw_bars(Canvas& canvas, const Frame& frame, const Input& input) {
 }
 
 /// Labels the limits above the area, one row for each. No line crosses the label of another limit.
-void draw_limits(Canvas& canvas, const Frame& frame, std::vector<Limit> limits) {
+void draw_limits(plot::Canvas& canvas, const plot::Frame& frame, std::vector<Limit> limits) {
     double widest = 0;
     double rightmost = 0;
     for (const Limit& limit : limits) {
-        widest = std::max(widest, text_width(limit.text, 14));
+        widest = std::max(widest, plot::text_width(limit.text, 14));
         rightmost = std::max(rightmost, frame.x.at(limit.seconds));
     }
     const bool left = rightmost + 6 + widest > frame.area.right;
@@ -134,7 +135,7 @@ std::string file_and_line(const std::string& where) {
     std::string place = where.substr(0, where.rfind(", "));
     if (const auto slash = place.rfind('/'); slash != std::string::npos)
         place = place.substr(slash + 1);
-    return shortened(place, 30);
+    return plot::shortened(place, 30);
 }
 
 std::string time_of(const std::string& where) {
@@ -143,7 +144,7 @@ std::string time_of(const std::string& where) {
 }
 
 std::vector<std::string> longest_lines(const Input& input) {
-    std::vector<std::string> lines{"longest: " + seconds_text(in_seconds(input.longest))};
+    std::vector<std::string> lines{"longest: " + seconds_text(lease::in_seconds(input.longest))};
     if (input.longest_where.empty()) return lines;
     lines.push_back(file_and_line(input.longest_where));
     if (const std::string time = time_of(input.longest_where); !time.empty()) lines.push_back(time);
@@ -151,11 +152,11 @@ std::vector<std::string> longest_lines(const Input& input) {
 }
 
 /// Returns the top of the highest bar between two x positions.
-double highest_between(const Frame& frame, const Input& input, double from, double to) {
+double highest_between(const plot::Frame& frame, const Input& input, double from, double to) {
     double highest = frame.area.bottom;
-    for (const data::Bucket& bucket : input.lengths) {
+    for (const logs::Bucket& bucket : input.lengths) {
         if (bucket.count == 0) continue;
-        if (frame.x.at(in_seconds(bucket.up_to)) > from && frame.x.at(low_of(bucket)) < to)
+        if (frame.x.at(lease::in_seconds(bucket.up_to)) > from && frame.x.at(low_of(bucket)) < to)
             highest = std::min(highest, frame.y.at(static_cast<double>(bucket.count)));
     }
     return highest;
@@ -163,17 +164,17 @@ double highest_between(const Frame& frame, const Input& input, double from, doub
 
 /// Marks the longest event, and says where it is in the log. The text is to the left of the mark
 /// and of the lines of the limits, if there is room.
-void name_longest(Canvas& canvas, const Frame& frame, const Input& input,
+void name_longest(plot::Canvas& canvas, const plot::Frame& frame, const Input& input,
                   const std::vector<Limit>& limits) {
     if (input.longest.ns <= 0) return;
-    const Place at{frame.x.at(in_seconds(input.longest)), frame.y.at(1)};
-    canvas.open("spot", fmt::format("longest: {}, {}", harness::span_text(input.longest),
+    const plot::Place at{frame.x.at(lease::in_seconds(input.longest)), frame.y.at(1)};
+    canvas.open("spot", fmt::format("longest: {}, {}", text::span_text(input.longest),
                                     input.longest_where));
     canvas.polygon({{at.x, at.y + 1}, {at.x - 5, at.y - 9}, {at.x + 5, at.y - 9}}, "longest");
     canvas.close();
     const std::vector<std::string> lines = longest_lines(input);
     double widest = 0;
-    for (const std::string& line : lines) widest = std::max(widest, text_width(line, 14));
+    for (const std::string& line : lines) widest = std::max(widest, plot::text_width(line, 14));
     double end = at.x;
     for (const Limit& limit : limits)
         if (const double x = frame.x.at(limit.seconds); x > at.x - widest && x < end) end = x;
@@ -193,18 +194,22 @@ void name_longest(Canvas& canvas, const Frame& frame, const Input& input,
 
 }  // namespace
 
-std::optional<Drawing> lengths_drawing(const Sweep& sweep, const Conclusions& conclusions,
-                                       const std::string& input) {
+std::optional<lease::Drawing> lengths_drawing(const Sweep& sweep, const Conclusions& conclusions,
+                                              const std::string& input) {
     const auto source = std::ranges::find(sweep.inputs, input, &Input::name);
     if (source == sweep.inputs.end() || !source->measured) return std::nullopt;
     if (std::ranges::none_of(source->lengths, [](const auto& b) { return b.count > 0; }))
         return std::nullopt;
     const bool outages = source->kind() == Input::Kind::Outages;
     const std::string name = outages ? "outages" : "stops";
-    Drawing out{
-        name, outages ? "Outages in the log" : "Stops in the log", "", plot_width, plot_height, {}};
+    lease::Drawing out{name,
+                       outages ? "Outages in the log" : "Stops in the log",
+                       "",
+                       plot::plot_width,
+                       plot::plot_height,
+                       {}};
     const auto limits = limits_of(sweep, conclusions, outages);
-    const Frame frame = frame_of(*source, limits);
+    const plot::Frame frame = frame_of(*source, limits);
     draw_length_axes(out.canvas, frame, name);
     draw_bars(out.canvas, frame, *source);
     draw_limits(out.canvas, frame, limits);
@@ -217,4 +222,4 @@ std::optional<Drawing> lengths_drawing(const Sweep& sweep, const Conclusions& co
     return out;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -7,9 +7,9 @@
 #include <vector>
 
 /// The command `compare`.
-namespace lockstep::cli {
+namespace lockstep::compare::command {
 
-void add_compare(CommandLine& line);
+void add_compare(cli::CommandLine& line);
 
 struct CompareArguments {
     std::vector<std::string> services;  ///< empty: all
@@ -31,4 +31,4 @@ struct CompareArguments {
 };
 ExitCode compare(const CompareArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::compare::command

@@ -24,7 +24,7 @@
 #include <unistd.h>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::compare::command {
 namespace {
 
 namespace fs = std::filesystem;
@@ -44,20 +44,19 @@ std::optional<Error> contradiction(const CompareArguments& arguments) {
 /// The command that made the page, without its output files.
 std::string command_text(const CompareArguments& arguments) {
     std::string text = harness::program_name() + " compare";
-    for (const std::string& service : arguments.services)
-        text += " " + harness::shell_word(service);
+    for (const std::string& service : arguments.services) text += " " + text::shell_word(service);
     for (const std::string& fault : arguments.faults)
-        text += " --faults " + harness::shell_path(fault);
+        text += " --faults " + text::shell_path(fault);
     text += fmt::format(" --seeds {}", arguments.seeds);
     if (arguments.first_seed != 1) text += fmt::format(" --first-seed {}", arguments.first_seed);
-    if (!arguments.lease.empty()) text += " --lease " + harness::shell_word(arguments.lease);
-    for (const std::string& set : arguments.sets) text += " --set " + harness::shell_word(set);
+    if (!arguments.lease.empty()) text += " --lease " + text::shell_word(arguments.lease);
+    for (const std::string& set : arguments.sets) text += " --set " + text::shell_word(set);
     return text;
 }
 
 /// Writes a story for each bad cell into a folder beside the page. Returns their addresses.
 std::vector<std::string> stories_beside(const CompareArguments& arguments,
-                                        const compare::Comparison& comparison,
+                                        const Comparison& comparison,
                                         std::chrono::milliseconds shrink_for) {
     std::vector<std::string> links(comparison.trials.size());
     if (arguments.html == "-" || comparison.exploration.interrupted) return links;
@@ -66,24 +65,23 @@ std::vector<std::string> stories_beside(const CompareArguments& arguments,
     fs::create_directories(folder, failed);
     if (failed) {
         fmt::print(stderr, "compare: {}: cannot create this folder; the page has no stories\n",
-                   harness::printable(folder.string()));
+                   text::printable(folder.string()));
         return links;
     }
-    Progress progress("compare: stories");
-    links =
-        compare::write_stories(comparison, {folder.string(), jobs_of(arguments.jobs), shrink_for},
-                               [&](const harness::ExploreProgress& p) { progress.show(p); });
+    cli::Progress progress("compare: stories");
+    links = write_stories(comparison, {folder.string(), cli::jobs_of(arguments.jobs), shrink_for},
+                          [&](const harness::ExploreProgress& p) { progress.show(p); });
     progress.finish();
     for (std::string& link : links)
-        if (!link.empty()) link = harness::link_target((folder.filename() / link).string());
+        if (!link.empty()) link = text::link_target((folder.filename() / link).string());
     return links;
 }
 
 /// Harm is a result of a comparison, and no failure. A cell without a result leaves it in doubt.
-harness::Verdict verdict_of(const compare::Comparison& comparison) {
-    harness::Verdict verdict = harness::verdict_of(comparison.exploration);
-    for (const compare::Trial& trial : comparison.trials)
-        if (trial.cell.failed().runs > 0 || compare::grade_of(trial) == compare::Grade::Unproven)
+harness::OverallVerdict verdict_of(const Comparison& comparison) {
+    harness::OverallVerdict verdict = harness::verdict_of(comparison.exploration);
+    for (const Trial& trial : comparison.trials)
+        if (trial.cell.failed().runs > 0 || grade_of(trial) == Grade::Unproven)
             verdict.add(harness::Status::Inconclusive, trial.cell.doubt());
     return verdict;
 }
@@ -91,56 +89,54 @@ harness::Verdict verdict_of(const compare::Comparison& comparison) {
 }  // namespace
 
 ExitCode compare(const CompareArguments& arguments) {
-    if (const auto fits = check_seeds(arguments.first_seed, arguments.seeds); !fits)
-        return bad_input(fits.error());
-    const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
-    if (!shrink_for) return bad_input(shrink_for.error());
-    if (const auto error = contradiction(arguments)) return bad_input(*error);
+    if (const auto fits = cli::check_seeds(arguments.first_seed, arguments.seeds); !fits)
+        return cli::bad_input(fits.error());
+    const auto shrink_for = cli::parse_wall_time("--shrink-for", arguments.shrink_for);
+    if (!shrink_for) return cli::bad_input(shrink_for.error());
+    if (const auto error = contradiction(arguments)) return cli::bad_input(*error);
     std::vector<std::string> sets = arguments.sets;
     if (!arguments.lease.empty()) {
-        if (const auto span = parse_span("--lease", arguments.lease); !span)
-            return bad_input(span.error());
+        if (const auto span = cli::parse_span("--lease", arguments.lease); !span)
+            return cli::bad_input(span.error());
         sets.push_back("lease.ttl=" + arguments.lease);
     }
-    auto prepared =
-        compare::prepare({arguments.services, arguments.faults, sets, arguments.waiters});
-    if (!prepared) return bad_input(prepared.error());
-    OutputFile markdown("--markdown", arguments.markdown);
-    OutputFile json("--json", arguments.json);
-    OutputFile html("--html", arguments.html);
-    OutputFile plot("--plot", arguments.plot);
-    if (const auto error = check_outputs({&markdown, &json, &html, &plot}))
-        return bad_input(*error);
-    compare::Comparison& comparison = prepared.value();
+    auto prepared = prepare({arguments.services, arguments.faults, sets, arguments.waiters});
+    if (!prepared) return cli::bad_input(prepared.error());
+    cli::OutputFile markdown("--markdown", arguments.markdown);
+    cli::OutputFile json("--json", arguments.json);
+    cli::OutputFile html("--html", arguments.html);
+    cli::OutputFile plot("--plot", arguments.plot);
+    if (const auto error = cli::check_outputs({&markdown, &json, &html, &plot}))
+        return cli::bad_input(*error);
+    Comparison& comparison = prepared.value();
     comparison.without_config = arguments.reproduce_without_config;
 
     harness::ExplorePlan plan;
     plan.first_seed = arguments.first_seed;
     plan.seeds = arguments.seeds;
-    plan.jobs = jobs_of(arguments.jobs);
-    Progress progress("compare");
-    compare::run(comparison, plan, [&](const harness::ExploreProgress& p) { progress.show(p); });
+    plan.jobs = cli::jobs_of(arguments.jobs);
+    cli::Progress progress("compare");
+    run(comparison, plan, [&](const harness::ExploreProgress& p) { progress.show(p); });
     progress.finish();
 
-    if (markdown) markdown.write(compare::markdown_text(comparison, command_text(arguments)));
-    if (json)
-        json.write(compare::comparison_json(comparison, {version_number(), harness::build_id()}));
+    if (markdown) markdown.write(markdown_text(comparison, command_text(arguments)));
+    if (json) json.write(comparison_json(comparison, {cli::version_number(), harness::build_id()}));
     if (html)
-        html.write(compare::comparison_page(
-            comparison, stories_beside(arguments, comparison, shrink_for.value())));
-    if (plot) plot.write(compare::queues_plot(comparison));
+        html.write(
+            comparison_page(comparison, stories_beside(arguments, comparison, shrink_for.value())));
+    if (plot) plot.write(queues_plot(comparison));
     const bool prints_table = !markdown.is_standard_output() && !json.is_standard_output() &&
                               !html.is_standard_output() && !plot.is_standard_output();
-    const bool whole = close_outputs({&markdown, &json, &html, &plot});
+    const bool whole = cli::close_outputs({&markdown, &json, &html, &plot});
     // Whoever names services wants to know more about them.
     const bool verbose =
         arguments.verbose || (!arguments.services.empty() && !arguments.faults.empty());
-    const harness::Printing how = harness::printing_for(STDOUT_FILENO, verbose);
+    const text::Printing how = text::printing_for(STDOUT_FILENO, verbose);
     if (prints_table)
-        fmt::print("{}", comparison.only_queues() ? compare::queues_text(comparison, how)
-                                                  : compare::table_text(comparison, how));
+        fmt::print("{}", comparison.only_queues() ? queues_text(comparison, how)
+                                                  : table_text(comparison, how));
     const ExitCode code = exit_code(verdict_of(comparison));
     return !whole && code == ExitCode::AsExpected ? ExitCode::Undecided : code;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::compare::command

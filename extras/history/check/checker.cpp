@@ -141,11 +141,11 @@ bool Checker::in_order(const Record& record) {
     if (record.time + 2 * terms_.clock_error < now_)
         return refuse(
             fmt::format("time goes back by {}; sort the lines by time{}",
-                        harness::span_text(Duration{now_ - record.time}),
+                        text::span_text(Duration{now_ - record.time}),
                         terms_.clock_error == 0
                             ? ", or add --clock-error if the times come from several clocks"
                             : fmt::format("; with this clock error, expected at most {}",
-                                          harness::span_text(Duration{2 * terms_.clock_error}))));
+                                          text::span_text(Duration{2 * terms_.clock_error}))));
     now_ = std::max(now_, record.time);
     return true;
 }

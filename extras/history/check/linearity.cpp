@@ -22,7 +22,7 @@ constexpr std::uint64_t process_mask = (std::uint64_t{1} << process_bits) - 1;
 /// Formats a time for evidence. Short histories need a finer unit.
 std::string time_text(sim::SimTime at) {
     constexpr std::int64_t moment = 100'000'000;
-    return at.ns < moment ? harness::span_text(Duration{at.ns}) : properties::say(at);
+    return at.ns < moment ? text::span_text(Duration{at.ns}) : properties::say(at);
 }
 
 LockId lock_id(const OpenCall& call) {

@@ -22,10 +22,10 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::history::command {
 namespace {
 
-using harness::Tone;
+using text::Tone;
 
 /// Shows how much of a file has been read, and how fast.
 class Meter {
@@ -39,32 +39,32 @@ public:
             size_ == 0
                 ? std::string()
                 : fmt::format("{:3}%  ", std::min<std::uint64_t>(bytes, size_) * 100 / size_);
-        line_.show(
-            fmt::format("check: {}{} operations, {} a second", part, harness::grouped(operations),
-                        harness::grouped(operations * 1'000 / std::max<std::uint64_t>(ms, 1))));
+        line_.show(fmt::format("check: {}{} operations, {} a second", part,
+                               text::grouped(operations),
+                               text::grouped(operations * 1'000 / std::max<std::uint64_t>(ms, 1))));
     }
     void finish() { line_.finish(); }
 
 private:
-    using Clock = StatusLine::Clock;
+    using Clock = text::StatusLine::Clock;
     std::uint64_t size_;
-    StatusLine line_;
+    text::StatusLine line_;
     Clock::time_point began_ = Clock::now();
 };
 
 /// Opens the file for the page. The page needs a second look at the histories.
-Result<OutputFile> open_page(const CheckArguments& arguments,
-                             const std::vector<data::InputFile>& inputs) {
-    if (arguments.html.empty()) return OutputFile();
+Result<cli::OutputFile> open_page(const CheckArguments& arguments,
+                                  const std::vector<input::InputFile>& inputs) {
+    if (arguments.html.empty()) return cli::OutputFile();
     if (arguments.html == "-" && arguments.json)
-        return error_of("--json, --html: only one of them can go to standard output");
-    for (const data::InputFile& input : inputs)
+        return cli::error_of("--json, --html: only one of them can go to standard output");
+    for (const input::InputFile& input : inputs)
         if (!input.rewind())
-            return error_of(fmt::format(
+            return cli::error_of(fmt::format(
                 "--html: {} is a pipe, and the page needs a second look at the history; write the "
                 "history to a file first",
                 input.name()));
-    OutputFile page("--html", arguments.html);
+    cli::OutputFile page("--html", arguments.html);
     if (auto error = page.check()) return *error;
     return page;
 }
@@ -72,9 +72,9 @@ Result<OutputFile> open_page(const CheckArguments& arguments,
 /// Returns the command that writes the page again.
 std::string command_of(const CheckArguments& arguments) {
     std::string command = harness::program_name() + " check";
-    for (const std::string& file : arguments.files) command += " " + harness::shell_path(file);
+    for (const std::string& file : arguments.files) command += " " + text::shell_path(file);
     const auto add = [&](const char* option, const std::string& value) {
-        if (!value.empty()) command += fmt::format(" {} {}", option, harness::shell_word(value));
+        if (!value.empty()) command += fmt::format(" {} {}", option, text::shell_word(value));
     };
     add("--clock-error", arguments.clock_error);
     add("--ttl", arguments.ttl);
@@ -91,15 +91,15 @@ std::string command_of(const CheckArguments& arguments) {
 
 /// Writes the page and closes its file. Returns the error, if there is one.
 std::optional<Error> write_page(const CheckArguments& arguments,
-                                const std::vector<data::InputFile>& inputs,
-                                const std::vector<history::HistoryFile>& files,
-                                const history::HistoryReport& report, OutputFile& page) {
-    for (const data::InputFile& input : inputs) (void)input.rewind();
-    const auto html = history::timeline_page(files, report, command_of(arguments));
+                                const std::vector<input::InputFile>& inputs,
+                                const std::vector<HistoryFile>& files, const HistoryReport& report,
+                                cli::OutputFile& page) {
+    for (const input::InputFile& input : inputs) (void)input.rewind();
+    const auto html = timeline_page(files, report, command_of(arguments));
     if (!html) return html.error();
     page.write(html.value());
     const std::string why = page.close();
-    return why.empty() ? std::nullopt : std::optional(error_of(why));
+    return why.empty() ? std::nullopt : std::optional(cli::error_of(why));
 }
 
 /// Returns the unit in ns, or zero if the name is empty.
@@ -107,30 +107,30 @@ Result<std::int64_t> parse_history_unit(const char* option, const std::string& n
     if (name.empty()) return std::int64_t{0};
     const std::string one = "1" + name;
     std::string_view rest = one;
-    const auto unit = data::take_span(rest);
-    if (unit && rest.empty() && std::ranges::none_of(name, data::is_digit)) return unit->ns;
-    return error_of(fmt::format("{}: found '{}'; expected ns, us, ms or s", option, name));
+    const auto unit = input::take_span(rest);
+    if (unit && rest.empty() && std::ranges::none_of(name, input::is_digit)) return unit->ns;
+    return cli::error_of(fmt::format("{}: found '{}'; expected ns, us, ms or s", option, name));
 }
 
-Result<history::Given> settings_given(const CheckArguments& arguments) {
-    history::Given given;
-    const auto error = parse_span("--clock-error", arguments.clock_error);
+Result<Given> settings_given(const CheckArguments& arguments) {
+    Given given;
+    const auto error = cli::parse_span("--clock-error", arguments.clock_error);
     if (!error) return error.error();
     given.clock_error = error.value();
-    const auto ttl = parse_span("--ttl", arguments.ttl);
+    const auto ttl = cli::parse_span("--ttl", arguments.ttl);
     if (!ttl) return ttl.error();
     given.ttl = ttl.value();
     if (!arguments.drift_bound.empty()) {
-        const auto drift = parse_drift("--drift-bound", arguments.drift_bound);
+        const auto drift = cli::parse_drift("--drift-bound", arguments.drift_bound);
         if (!drift) return drift.error();
         given.drift_ppm = drift.value().value;
     }
-    const auto within = parse_span("--served-within", arguments.served_within);
+    const auto within = cli::parse_span("--served-within", arguments.served_within);
     if (!within) return within.error();
     if (within.value() == 0)
-        return error_of("--served-within: found 0; expected a longer time, such as 30s");
+        return cli::error_of("--served-within: found 0; expected a longer time, such as 30s");
     given.served_within = within.value();
-    if (arguments.permits == 0) return error_of("--permits: found 0; expected 1 or more");
+    if (arguments.permits == 0) return cli::error_of("--permits: found 0; expected 1 or more");
     given.permits = arguments.permits;
     if (arguments.reentrant) given.reentrant = true;
     if (arguments.self_renewing) given.self_renewing = true;
@@ -145,10 +145,10 @@ Result<history::Given> settings_given(const CheckArguments& arguments) {
 /// Judges the files of `lockstepd run --events`.
 ExitCode check_events(const CheckArguments& arguments) {
     if (arguments.json || !arguments.html.empty())
-        return bad_input(
-            error_of("--json and --html are for histories; leave them out for events"));
-    const auto verdict = live::judge_events(data::expand_paths(arguments.files));
-    if (!verdict) return bad_input(verdict.error());
+        return cli::bad_input(
+            cli::error_of("--json and --html are for histories; leave them out for events"));
+    const auto verdict = judge_events(input::expand_paths(arguments.files));
+    if (!verdict) return cli::bad_input(verdict.error());
     fmt::print("{}", verdict.value().text());
     if (verdict.value().is_violated()) return ExitCode::Violated;
     return verdict.value().judges_locks() ? ExitCode::AsExpected : ExitCode::Undecided;
@@ -158,48 +158,46 @@ ExitCode check_events(const CheckArguments& arguments) {
 
 ExitCode check(const CheckArguments& arguments) {
     const auto given = settings_given(arguments);
-    if (!given) return bad_input(given.error());
-    std::vector<data::InputFile> inputs;
-    std::vector<history::HistoryFile> files;
+    if (!given) return cli::bad_input(given.error());
+    std::vector<input::InputFile> inputs;
+    std::vector<HistoryFile> files;
     std::uint64_t size = 0;
-    for (const std::string& path : data::expand_paths(arguments.files)) {
-        auto file = data::InputFile::open(path);
-        if (!file) return bad_input(file.error());
-        const data::InputFile& input = inputs.emplace_back(std::move(file).value());
+    for (const std::string& path : input::expand_paths(arguments.files)) {
+        auto file = input::InputFile::open(path);
+        if (!file) return cli::bad_input(file.error());
+        const input::InputFile& input = inputs.emplace_back(std::move(file).value());
         files.push_back({input.fd(), input.name()});
         size += input.size();
     }
-    if (std::ranges::any_of(inputs, live::has_server_events)) return check_events(arguments);
+    if (std::ranges::any_of(inputs, has_server_events)) return check_events(arguments);
     auto opened = open_page(arguments, inputs);
-    if (!opened) return bad_input(opened.error());
-    OutputFile page = std::move(opened).value();
+    if (!opened) return cli::bad_input(opened.error());
+    cli::OutputFile page = std::move(opened).value();
     Meter meter(size);
-    const auto judged = history::judge_files(
+    const auto judged = judge_files(
         files, given.value(),
         [&](std::uint64_t bytes, std::uint64_t operations) { meter.show(bytes, operations); });
     meter.finish();
-    if (!judged) return bad_input(judged.error());
-    const history::HistoryReport& report = judged.value();
-    const auto paint = harness::paint_for(STDOUT_FILENO);
+    if (!judged) return cli::bad_input(judged.error());
+    const HistoryReport& report = judged.value();
+    const auto paint = text::paint_for(STDOUT_FILENO);
     if (!page.is_standard_output())
-        fmt::print("{}", arguments.json ? history::report_json(report)
-                                        : history::report_text(report, paint));
+        fmt::print("{}", arguments.json ? report_json(report) : report_text(report, paint));
     if (page) {
         const bool quiet = page.is_standard_output() || arguments.json;
         if (const auto wrong = write_page(arguments, inputs, files, report, page))
-            return bad_input(*wrong);
-        if (!quiet) fmt::print("  timeline  {}\n", harness::printable(arguments.html));
-    } else if (!arguments.json && report.any(history::State::Violated)) {
+            return cli::bad_input(*wrong);
+        if (!quiet) fmt::print("  timeline  {}\n", text::printable(arguments.html));
+    } else if (!arguments.json && report.any(State::Violated)) {
         fmt::print(
             "  next      read the named lines, or add --html why.html to see them on a timeline\n");
     }
     if (report.clocks_differ) return ExitCode::Undecided;
-    if (report.any(history::State::Violated)) return ExitCode::Violated;
+    if (report.any(State::Violated)) return ExitCode::Violated;
     if (!report.inconclusive.empty()) return ExitCode::Inconclusive;
     // If nothing could be checked, the result must not look like a success.
-    if (report.any(history::State::Undecidable) || !report.any(history::State::Held))
-        return ExitCode::Undecided;
+    if (report.any(State::Undecidable) || !report.any(State::Held)) return ExitCode::Undecided;
     return ExitCode::AsExpected;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::history::command

@@ -8,9 +8,9 @@
 #include <vector>
 
 /// The command `check`.
-namespace lockstep::cli {
+namespace lockstep::history::command {
 
-void add_check(CommandLine& line);
+void add_check(cli::CommandLine& line);
 
 struct CheckArguments {
     std::vector<std::string> files;  ///< merged by time; "-": standard input
@@ -28,4 +28,4 @@ struct CheckArguments {
 };
 ExitCode check(const CheckArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::history::command

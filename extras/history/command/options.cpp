@@ -2,11 +2,11 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/option_checks.hpp"
 
-namespace lockstep::cli {
+namespace lockstep::history::command {
 
-void add_check(CommandLine& line) {
+void add_check(cli::CommandLine& line) {
     auto& arguments = line.add("check", "Checks a recorded history of a real service", check);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.completions = {.files = "!*"};
     command
@@ -38,7 +38,7 @@ void add_check(CommandLine& line) {
         ->add_option("--permits", arguments.permits,
                      "Treats each lock as a semaphore for N holders")
         ->type_name("N")
-        ->check(whole_number());
+        ->check(cli::whole_number());
     command->add_flag("--self-renewing", arguments.self_renewing,
                       "Assumes that the library renews leases by itself");
     command
@@ -63,4 +63,4 @@ void add_check(CommandLine& line) {
         "  zcat history.edn.gz | lockstep check - --json");
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::history::command

@@ -70,7 +70,7 @@ std::string_view bare(std::string_view text) {
 }
 
 bool is_whole(std::string_view text) {
-    return !text.empty() && std::ranges::all_of(text, data::is_digit);
+    return !text.empty() && std::ranges::all_of(text, input::is_digit);
 }
 
 /// Removes the next form from the text, and returns it. Returns "" if there is none.
@@ -81,7 +81,7 @@ std::string_view take_form(std::string_view& text) {
             text.remove_prefix(1);
         } else if (text.front() == ';') {
             text.remove_prefix(std::min(text.find('\n'), text.size()));
-        } else if (data::take(text, "#_")) {
+        } else if (input::take(text, "#_")) {
             ++discarded;
         } else {
             const std::string_view form = text.substr(0, end_of_form(text, 0));
@@ -167,7 +167,7 @@ Got EdnForms::read_map(std::string_view map, Record& record) {
 }
 
 Got EdnForms::read_row(std::string_view row, Record& record) {
-    if (data::trimmed(row).empty()) return Got::Nothing;
+    if (input::trimmed(row).empty()) return Got::Nothing;
     Fields fields;
     for (std::string_view* field : {&fields.process, &fields.type, &fields.f, &fields.value})
         *field = take_form(row);
@@ -220,7 +220,8 @@ Got EdnForms::operation(const Fields& fields, Record& record) {
     }
     record.op = *op;
     if (!token(fields, record)) return Got::Bad;
-    if (is_utf8(record.process) && is_utf8(record.lock) && is_utf8(record.session))
+    if (text::is_utf8(record.process) && text::is_utf8(record.lock) &&
+        text::is_utf8(record.session))
         return Got::Record;
     fail("the name of the process, lock or session is not UTF-8");
     return Got::Bad;
@@ -270,7 +271,7 @@ bool EdnForms::value(std::string_view text, Record& record) {
     // Jepsen's tests of Hazelcast write the fence 0 where there is none.
     const std::string_view fence = member_of(text, ":fence");
     if (!fence.empty() && fence != "0") text = fence;
-    if (text.empty() || !data::is_digit(text.front())) return true;
+    if (text.empty() || !input::is_digit(text.front())) return true;
     record.token.given = true;
     return whole(fence.empty() ? ":value" : ":fence", text, UINT64_MAX, record.token.value);
 }

@@ -14,7 +14,7 @@ std::string_view to_string(State state) {
 }
 
 std::string span_text(std::int64_t ns) {
-    return harness::span_text(Duration{ns});
+    return text::span_text(Duration{ns});
 }
 
 void Findings::note(PropertyId id, Evidence evidence) {
@@ -47,8 +47,8 @@ std::vector<Finding> Findings::finish() {
         if (entry.within == 0)
             finding.decided_by = "more precise timestamps, because these are equal";
         else if (entry.within != INT64_MAX)
-            finding.decided_by = fmt::format("a clock error of at most {}",
-                                             harness::span_text(Duration{entry.within}));
+            finding.decided_by =
+                fmt::format("a clock error of at most {}", text::span_text(Duration{entry.within}));
         for (const std::string& other : entry.otherwise)
             finding.decided_by += (finding.decided_by.empty() ? "" : "; ") + other;
         out.push_back(std::move(finding));

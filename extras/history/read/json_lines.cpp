@@ -259,7 +259,7 @@ bool JsonLines::name(std::string_view& out, std::string_view what) {
     if (member_->escaped) out = unescaped_.at(unescaped_count_++).assign(out);
     if (out.empty())
         return fail(fmt::format("{}: found an empty text; leave the field out instead", what));
-    return member_->quoted || std::ranges::all_of(out, data::is_digit) ||
+    return member_->quoted || std::ranges::all_of(out, input::is_digit) ||
            fail_here(what, "a text in double quotes or a whole number");
 }
 
@@ -291,10 +291,10 @@ bool JsonLines::duration(Maybe<std::int64_t>& out, std::string_view what, std::i
     }
     if (unit == 1 && number(out, what)) return true;  // a Decimal has only 18 digits
     std::string_view rest = member_->value;
-    const auto decimal = data::take_decimal(rest, false);
-    if (!decimal || !rest.empty() || !data::is_digit(text_[at_]))
+    const auto decimal = input::take_decimal(rest, false);
+    if (!decimal || !rest.empty() || !input::is_digit(text_[at_]))
         return fail_here(what, "a number, such as 1.5");
-    const Duration length = data::scaled(*decimal, unit);
+    const Duration length = input::scaled(*decimal, unit);
     if (length == Duration::max())
         return fail_here(what, fmt::format("less than 292 years; is {} right?", option));
     out = length.ns;

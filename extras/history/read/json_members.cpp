@@ -88,9 +88,9 @@ private:
         std::string_view token = json.raw_json_token();
         at_ = member.value_at = std::min(offset_of(&token.front()), text_.size());
         if (at_ == text_.size()) return expected("", "a value");
-        if (depth > data::limits::nesting)
+        if (depth > input::limits::nesting)
             return fail(fmt::format("the values are nested more than {} levels deep",
-                                    data::limits::nesting));
+                                    input::limits::nesting));
         while (is_json_blank(token.back())) token.remove_suffix(1);
         member.value = text_.substr(at_, token.size());
         member.quoted = token.front() == '"';
@@ -112,7 +112,7 @@ private:
     }
 
     bool unescaped(simdjson::simdjson_result<std::string_view> result, std::string_view& out) {
-        return (std::move(result).get(out) == simdjson::SUCCESS && is_utf8(out)) ||
+        return (std::move(result).get(out) == simdjson::SUCCESS && text::is_utf8(out)) ||
                expected("a text with a bad escape",
                         "one of \" \\ / b f n r t after a backslash, or u and four hexadecimal "
                         "digits, with surrogates only in pairs");
@@ -139,7 +139,8 @@ private:
             at_ = end_of_text(open + 1);
             if (at_ == text_.size() || text_[at_] == '\n')
                 return fail("a text in this line has no closing quote");
-            if (!is_utf8(text_.substr(open, at_ - open))) return fail("the text is not UTF-8");
+            if (!text::is_utf8(text_.substr(open, at_ - open)))
+                return fail("the text is not UTF-8");
             if (text_[at_] == '"') continue;
             problem_ = unexpected_at(text_, at_, "", "no control character in a text");
             return false;

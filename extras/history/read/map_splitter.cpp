@@ -21,14 +21,14 @@ void MapSplitter::add(std::string_view text, std::uint64_t line, bool ends_line)
 Got MapSplitter::next() {
     while (at_ < text_.size()) {
         const char c = text_[at_++];
-        if (in_map() && at_ - begin_ > data::limits::record)
+        if (in_map() && at_ - begin_ > input::limits::record)
             return fail(fmt::format("this operation is longer than {} MiB; is a }} missing?",
-                                    data::limits::record / data::limits::mebibyte));
+                                    input::limits::record / input::limits::mebibyte));
         if (skips(c)) continue;
         const Got got = in_map() ? within_map(c) : between_maps(c);
-        if (depth_ > data::limits::nesting + 2 || lists_ > data::limits::nesting)
+        if (depth_ > input::limits::nesting + 2 || lists_ > input::limits::nesting)
             return fail(fmt::format("the values are nested more than {} levels deep",
-                                    data::limits::nesting));
+                                    input::limits::nesting));
         if (got != Got::Nothing) return got;
     }
     return Got::Nothing;
@@ -95,8 +95,8 @@ Got MapSplitter::within_map(char c) {
 bool MapSplitter::in_one_operation() const {
     if (!in_map()) return false;
     const std::string_view key = edn_ ? ":process" : "\"process\"";
-    const auto rest = data::after(map(), key);
-    return !rest || !data::after(*rest, key);
+    const auto rest = input::after(map(), key);
+    return !rest || !input::after(*rest, key);
 }
 
 Got MapSplitter::fail(std::string message) {

@@ -17,13 +17,13 @@ std::string_view without_leading(std::string_view text, std::string_view charact
 /// A map begins with a keyword in EDN, and with a quoted text in JSON.
 bool looks_like_edn(std::string_view text) {
     text = without_leading(text, " \t\r\n[");
-    if (data::take(text, "{")) text = without_leading(text, " \t\r\n,");
+    if (input::take(text, "{")) text = without_leading(text, " \t\r\n,");
     return text.find_first_of(":#;(") == 0;
 }
 
 bool looks_like_jepsen_row(std::string_view line) {
-    const std::string_view process = data::take_word(line);
-    const std::string_view type = data::take_word(line);
+    const std::string_view process = input::take_word(line);
+    const std::string_view type = input::take_word(line);
     return process.find_first_of(":0123456789") == 0 && (type == ":invoke" || type == ":info");
 }
 
@@ -34,29 +34,29 @@ bool is_unfinished_object(std::string_view line) {
 }
 
 /// True for what journalctl and Compose print between the lines of a program.
-bool is_remark_of_logger(const data::LogLine& line) {
-    if (line.wrapper != data::WrapperKind::None) return line.source.ends_with("systemd[1]");
+bool is_remark_of_logger(const input::LogLine& line) {
+    if (line.wrapper != input::WrapperKind::None) return line.source.ends_with("systemd[1]");
     std::string_view rest = line.text;
-    const std::string_view first = data::take_word(rest);
+    const std::string_view first = input::take_word(rest);
     return first == "--" || line.text.starts_with("Attaching to ") ||
            (!first.starts_with('{') && rest.starts_with(" exited with code "));
 }
 
 std::string lines_of_program(std::string_view beginning) {
-    data::LineSource source(beginning);
-    data::LogLines lines(source);
+    input::LineSource source(beginning);
+    input::LogLines lines(source);
     std::string text;
-    for (data::LogLine line; lines.next(line);)
+    for (input::LogLine line; lines.next(line);)
         if (!is_remark_of_logger(line)) text.append(line.text).append(line.unfinished ? "" : "\n");
     return text;
 }
 
 bool begins_wrapped(std::string_view beginning) {
-    data::LineSource source(beginning);
-    data::LogLines lines(source);
-    for (data::LogLine line; lines.next(line);)
+    input::LineSource source(beginning);
+    input::LogLines lines(source);
+    for (input::LogLine line; lines.next(line);)
         if (!line.text.empty() && !is_remark_of_logger(line))
-            return line.wrapper != data::WrapperKind::None;
+            return line.wrapper != input::WrapperKind::None;
     return false;
 }
 
@@ -65,7 +65,7 @@ bool begins_wrapped(std::string_view beginning) {
 RecordSource::RecordSource(const HistoryFile& file, std::size_t number)
     : name_(file.name),
       number_(number),
-      source_(std::make_unique<data::LineSource>(file.fd, file.name)) {}
+      source_(std::make_unique<input::LineSource>(file.fd, file.name)) {}
 
 void RecordSource::assume(Units units, bool several_clocks) {
     units_ = units;
@@ -76,7 +76,7 @@ void RecordSource::assume(Units units, bool several_clocks) {
 void RecordSource::recognise() {
     std::string beginning(source_->peek(std::size_t{1} << 15));
     if (begins_wrapped(beginning)) {
-        wrapped_ = std::make_unique<data::LogLines>(*source_);
+        wrapped_ = std::make_unique<input::LogLines>(*source_);
         beginning = lines_of_program(beginning);
     }
     const std::string_view text = without_leading(beginning, " \t\r\n");
@@ -90,7 +90,7 @@ void RecordSource::recognise() {
     } else {
         const bool indented = second.starts_with('"') && is_unfinished_object(first);
         form_ = text.starts_with('[') || indented ? Form::JsonObjects : Form::JsonLines;
-        if (!data::after(first, "\"") && data::after(first, "jepsen"))
+        if (!input::after(first, "\"") && input::after(first, "jepsen"))
             refuse(1, "this looks like Jepsen's log; pass the history.edn beside it");
     }
 }
@@ -147,10 +147,10 @@ bool RecordSource::next_text() {
 }
 
 Got RecordSource::read_line() {
-    if (source_->continues() || line_.text.size() > data::limits::record)
+    if (source_->continues() || line_.text.size() > input::limits::record)
         return refuse(line_.number,
                       fmt::format("this line is longer than {} MiB; expected one operation a line",
-                                  data::limits::record / data::limits::mebibyte));
+                                  input::limits::record / input::limits::mebibyte));
     if (form_ == Form::JsonLines) return read_json_line();
     const Got got = edn_.read_row(line_.text, record_);
     return got == Got::Bad && line_.unfinished ? cut_off(line_.number)
@@ -172,7 +172,7 @@ Got RecordSource::read_json_line() {
 
 bool RecordSource::only_blank_lines_follow() {
     while (next_text())
-        if (!data::trimmed(line_.text).empty()) return false;
+        if (!input::trimmed(line_.text).empty()) return false;
     return !error_;
 }
 
@@ -195,7 +195,7 @@ Got RecordSource::read_json(std::string_view text, std::uint64_t line) {
     const Problem& problem = json_.problem();
     const std::string_view before = text.substr(0, static_cast<std::size_t>(problem.column - 1));
     // A cut may have split the last character.
-    const bool is_misencoded = !is_utf8(text) && !is_unfinished_object(text);
+    const bool is_misencoded = !text::is_utf8(text) && !is_unfinished_object(text);
     return refuse(line + static_cast<std::uint64_t>(std::ranges::count(before, '\n')),
                   is_misencoded ? source_->not_utf8() : problem.message,
                   form_ == Form::JsonLines && !wrapped_ ? problem.column : 0);
@@ -203,7 +203,7 @@ Got RecordSource::read_json(std::string_view text, std::uint64_t line) {
 
 Got RecordSource::from_jepsen(Got got, std::string_view text, std::uint64_t line) {
     if (got == Got::Bad)
-        return refuse(line, is_utf8(text) ? edn_.problem().message : source_->not_utf8());
+        return refuse(line, text::is_utf8(text) ? edn_.problem().message : source_->not_utf8());
     if (got != Got::Record) return got;
     record_.line = line;
     if (record_.time > INT64_MAX / units_.of_time())

@@ -73,9 +73,9 @@ private:
 
     const std::string name_;
     const std::size_t number_;
-    std::unique_ptr<data::LineSource> source_;
-    std::unique_ptr<data::LogLines> wrapped_;  ///< reads `source_`; null if lines have no wrappers
-    data::LogLine line_;
+    std::unique_ptr<input::LineSource> source_;
+    std::unique_ptr<input::LogLines> wrapped_;  ///< reads `source_`; null if lines have no wrappers
+    input::LogLine line_;
     Form form_ = Form::Unknown;
     MapSplitter maps_{MapSplitter::Syntax::Json};
     JsonLines json_;

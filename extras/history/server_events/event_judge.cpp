@@ -17,7 +17,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::live {
+namespace lockstep::history {
 namespace {
 
 /// Events name sets of servers by the bits of a word.
@@ -27,7 +27,7 @@ constexpr NodeId highest_member{63};
 class MergedEvents {
 public:
     std::optional<Error> open(const std::string& path) {
-        auto file = data::InputFile::open(path);
+        auto file = input::InputFile::open(path);
         if (!file) return file.error();
         EventReader& reader = readers_.emplace_back(files_.emplace_back(std::move(file).value()));
         if (!reader.next())
@@ -60,7 +60,7 @@ public:
     const std::vector<NodeId>& members() const { return members_; }
 
 private:
-    std::deque<data::InputFile> files_;
+    std::deque<input::InputFile> files_;
     std::deque<EventReader> readers_;
     std::vector<EventReader*> unfinished_;
     std::vector<NodeId> members_;
@@ -108,12 +108,12 @@ bool EventVerdict::judges_locks() const {
 }
 
 std::string EventVerdict::text() const {
-    std::string out = fmt::format("Tested {} events of {} server{}:\n", harness::grouped(events),
+    std::string out = fmt::format("Tested {} events of {} server{}:\n", text::grouped(events),
                                   servers, servers == 1 ? "" : "s");
     for (const properties::Report& report : reports)
         if (report.first)
             out += fmt::format("  violated       {} at {}: {}\n", properties::code_of(report.id),
-                               harness::seconds_text(report.first->at.ns), report.first->evidence);
+                               text::seconds_text(report.first->at.ns), report.first->evidence);
     for (const auto verdict : {properties::Verdict::Held, properties::Verdict::NotExercised}) {
         std::vector<std::string> codes;
         for (const properties::Report& report : reports)
@@ -155,4 +155,4 @@ Result<EventVerdict> judge_events(const std::vector<std::string>& paths) {
     return verdict;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::history

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::history {
 
 /// What the simulator's safety properties say about the events of real servers.
 struct EventVerdict {
@@ -29,4 +29,4 @@ struct EventVerdict {
 /// members of one cluster on one machine, from `init` on.
 Result<EventVerdict> judge_events(const std::vector<std::string>& paths);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::history

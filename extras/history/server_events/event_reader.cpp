@@ -11,7 +11,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::live {
+namespace lockstep::history {
 namespace {
 
 constexpr std::string_view end_of_event_line = " .";
@@ -106,7 +106,7 @@ events::Event take_event(EventWords& words) {
 
 }  // namespace
 
-bool has_server_events(const data::InputFile& file) {
+bool has_server_events(const input::InputFile& file) {
     std::array<char, 32> bytes{};
     if (::pread(file.fd(), bytes.data(), bytes.size(), 0) <= 0) return false;
     const std::string_view text(bytes.data(), bytes.size());
@@ -176,4 +176,4 @@ bool EventReader::read_event(std::string_view line) {
     return true;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::history

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::live {
+namespace lockstep::history {
 
 struct ServerEvent {
     events::Life life;
@@ -20,13 +20,13 @@ struct ServerEvent {
 };
 
 /// True if the file begins like one of `lockstepd run --events`. Consumes nothing of it.
-bool has_server_events(const data::InputFile& file);
+bool has_server_events(const input::InputFile& file);
 
 /// Reads such a file (core/events/event_lines.hpp). Skips the last line of a life if a crash has
 /// cut it, and refuses all other damage.
 class EventReader {
 public:
-    explicit EventReader(const data::InputFile& file)
+    explicit EventReader(const input::InputFile& file)
         : lines_(file.fd(), file.name()), name_(file.name()) {}
 
     /// Returns false at the end of the file, and after an error.
@@ -41,10 +41,10 @@ private:
     bool read_event(std::string_view line);
     bool refuse(std::string message);
 
-    data::LineSource lines_;
+    input::LineSource lines_;
     std::string name_;
     ServerEvent current_;  ///< its member is zero before the first heading
     std::optional<Error> error_;
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::history

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <variant>
 
-namespace lockstep::live {
+namespace lockstep::history {
 namespace {
 
 constexpr NodeId imagined_caller{64};  // no member has this number
@@ -142,4 +142,4 @@ void GroupJudge::translate(const events::Granted& event) {
          events::GrantTold{event.lock, event.session, event.seq, event.token, LocalTime::never()});
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::history

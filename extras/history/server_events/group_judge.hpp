@@ -8,7 +8,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::history {
 
 /// Passes the events of one Raft group to the simulator's properties, in the form that these know.
 ///
@@ -66,4 +66,4 @@ private:
     std::map<LogIndex, Entry> entries_;
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::history

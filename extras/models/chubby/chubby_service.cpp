@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace chubby_model {
 namespace {
 
@@ -65,4 +65,4 @@ world::ServiceFace chubby_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

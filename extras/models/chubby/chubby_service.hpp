@@ -16,10 +16,10 @@
 /// Source: Burrows, "The Chubby lock service for loosely-coupled distributed systems" (2006),
 /// sections 2.4 (sequencers, lock-delay), 2.8 and 2.9 (leases of 12 s, grace period of 45 s). The
 /// lease is the scenario's lease.ttl.
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_chubby(const scenario::Resolved& settings,
                                             world::Recorder& recorder);
 world::ServiceFace chubby_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -6,7 +6,7 @@
 #include "scenarios/format/known_systems.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace consul_model {
 namespace {
 
@@ -91,4 +91,4 @@ world::ServiceFace consul_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -27,10 +27,10 @@
 /// Sources: hashicorp/consul, api/lock.go (commit 89ef229a: Lock, monitorLock, Unlock) and
 /// api/session.go (commit 0f017e52: RenewPeriodic), runs of Consul 1.7.3, and issues 7523 and 9469
 /// (waiters in step).
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_consul(const scenario::Resolved& settings,
                                             world::Recorder& recorder);
 world::ServiceFace consul_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -5,7 +5,7 @@
 #include "extras/models/kv/lock_services.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace consumers_model {
 namespace {
 
@@ -84,4 +84,4 @@ world::ServiceFace consumers_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -20,10 +20,10 @@
 /// https://kafka.apache.org/documentation/#consumerconfigs (session.timeout.ms, 45 s, and
 /// heartbeat.interval.ms, 3 s). The session timeout is the scenario's lease.ttl, and the
 /// heartbeat interval is lease.renew_every.
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_consumers(const scenario::Resolved& settings,
                                                world::Recorder& recorder);
 world::ServiceFace consumers_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace dynamodb_model {
 namespace {
 
@@ -227,4 +227,4 @@ world::ServiceFace dynamodb_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -26,10 +26,10 @@
 /// releaseLock; a lease of 20 s, a heartbeat every 5 s); cirello-io/dynamolock issue 280 (a
 /// heartbeat whose answer is lost); AWS SDK for Java 2, DynamoDbRetryPolicy.java and
 /// SdkHttpConfigurationOption.java.
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_dynamodb(const scenario::Resolved& settings,
                                               world::Recorder& recorder);
 world::ServiceFace dynamodb_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

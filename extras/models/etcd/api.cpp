@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 namespace gateway_call {
 namespace {
 
@@ -181,4 +181,4 @@ etcd::Response GatewayCall::response_to(const kv::Reply& reply, const GatewaySta
     return response;
 }
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

@@ -12,7 +12,7 @@
 /// etcd's JSON gateway on the store in kv. A lease is a record that owns its keys. Unlike in etcd,
 /// a lease and each deleted key take a revision of their own, so only the order of revisions is the
 /// same. Source: etcd 3.4.23, etcdserver/etcdserverpb/rpc.proto.
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 
 /// The key of the lease's record.
 std::string record_of(etcd::LeaseId lease);
@@ -91,4 +91,4 @@ private:
     std::vector<Query> on_failure_;
 };
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

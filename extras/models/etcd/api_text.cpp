@@ -10,7 +10,7 @@
 #include <stdexcept>
 #include <string_view>
 
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 
 /// Each function throws if the model cannot obey.
 class GatewayCall::Parser {
@@ -199,4 +199,4 @@ GatewayAnswer GatewayCall::text_of(const etcd::Response& response) const {
     return {200, is_stream ? R"({"result":)" + json.dump() + "}" : json.dump()};
 }
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

@@ -19,7 +19,7 @@
 #include <string>
 #include <variant>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace etcd_model {
 namespace {
 
@@ -293,4 +293,4 @@ world::ServiceFace etcd_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

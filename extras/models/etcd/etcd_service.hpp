@@ -35,10 +35,10 @@
 /// v3_server.go (LeaseRenew), client/v3/client.go, client/v3/concurrency/mutex.go and key.go, and
 /// the issues that the settings name. The TTL is the scenario's lease.ttl; the library's default is
 /// 60 s.
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_etcd(const scenario::Resolved& settings,
                                           world::Recorder& recorder);
 world::ServiceFace etcd_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 namespace exchange {
 namespace {
 
@@ -104,4 +104,4 @@ void note_exchange(world::Reporter& reporter, sim::ProcessId client, const etcd:
                                  exchange::answer(request, response)));
 }
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

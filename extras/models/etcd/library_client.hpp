@@ -5,10 +5,10 @@
 
 #include <memory>
 
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 
 /// A client with the decisions of lockstep::Client on etcd: core/holder above core/etcd.
 std::unique_ptr<world::LockClient> make_library_client(sim::Process& process, LibraryScene& scene,
                                                        world::ClientSlot slot);
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

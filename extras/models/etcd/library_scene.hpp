@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 
 inline constexpr world::Setting<bool> observes{
     "observes", false, "each client also follows the holders of the first lock"};
@@ -69,4 +69,4 @@ struct LibraryScene {
     std::set<std::string> unopposed{};  ///< the values of the keys that found their queue empty
 };
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 
 void Operator::begin() {
     if (std::exchange(has_begun_, true)) return;
@@ -48,4 +48,4 @@ void Operator::restore(Duration at) {
     scene_.is_being_restored = false;
 }
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

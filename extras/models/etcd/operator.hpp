@@ -3,7 +3,7 @@
 #include "extras/models/etcd/library_scene.hpp"
 #include "extras/models/kv/client.hpp"
 
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 
 /// Deletes a holder's key, or restores a backup, if the settings say so. It borrows the first life
 /// of the first client's process.
@@ -28,4 +28,4 @@ private:
     bool has_begun_ = false;
 };
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

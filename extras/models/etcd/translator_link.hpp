@@ -13,7 +13,7 @@
 #include <map>
 #include <string>
 
-namespace lockstep::services::etcd_model {
+namespace lockstep::models::etcd_model {
 
 /// Drives a holder::Machine and its etcd::Translator on the simulated network. With
 /// run.wire_codec, each request and response passes through its text.
@@ -79,4 +79,4 @@ private:
     sim::SimTime renewed_;
 };
 
-}  // namespace lockstep::services::etcd_model
+}  // namespace lockstep::models::etcd_model

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace {
 
 using Written = kv::WatchedLease::Written;
@@ -93,4 +93,4 @@ void Elector::release_without_answer(SessionId session) {
     if (lease_.holder() == session) lease_.send({}, {});
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -7,7 +7,7 @@
 
 #include <vector>
 
-namespace lockstep::services {
+namespace lockstep::models {
 
 /// The times in the configuration of a client of Kubernetes.
 struct ElectionTimes {
@@ -67,4 +67,4 @@ private:
 /// The settings of ElectionTimes, for the service's face.
 std::vector<world::SettingFace> election_time_settings();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace kubernetes_model {
 namespace {
 
@@ -213,4 +213,4 @@ world::ServiceFace kubernetes_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -39,10 +39,10 @@
 /// configureHTTP2Transport in apimachinery's util/net/http.go,
 /// https://kubernetes.io/docs/concepts/architecture/leases/. kubernetes/kubernetes pull requests
 /// 114872 (whose lease length counts), 98059 (request timeout), 71490 and 139991 (ReleaseOnCancel).
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_kubernetes(const scenario::Resolved& settings,
                                                 world::Recorder& recorder);
 world::ServiceFace kubernetes_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

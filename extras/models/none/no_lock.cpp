@@ -3,7 +3,7 @@
 #include "scenarios/world/guest_client.hpp"
 #include "scenarios/world/guest_service.hpp"
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace no_lock_model {
 namespace {
 
@@ -56,4 +56,4 @@ world::ServiceFace no_lock_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

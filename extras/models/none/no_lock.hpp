@@ -16,10 +16,10 @@
 ///   a repeated call by its idempotency key.
 ///
 /// The servers of the scenario do nothing.
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_no_lock(const scenario::Resolved& settings,
                                              world::Recorder& recorder);
 world::ServiceFace no_lock_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -9,7 +9,7 @@
 #include <map>
 #include <optional>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace postgres_model {
 namespace {
 
@@ -201,4 +201,4 @@ world::ServiceFace postgres_pooled_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -16,7 +16,7 @@
 /// probes time out after network.connection_timeout. Linux needs about 15 minutes for that.
 ///
 /// Sources: runs of PostgreSQL 15 with psql, and its postgresql.conf.sample (tcp_keepalives_idle).
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_postgres(const scenario::Resolved& settings,
                                               world::Recorder& recorder);
@@ -32,4 +32,4 @@ std::unique_ptr<world::Service> make_postgres_pooled(const scenario::Resolved& s
                                                      world::Recorder& recorder);
 world::ServiceFace postgres_pooled_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace {
 
 /// What a client does to renew its lock.
@@ -166,4 +166,4 @@ kv::Transaction RedisClient::removal(LockId lock, SessionId session) const {
     return {{}, {kv::get(key), kv::erase(key)}, {}};  // the value is only for the story
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -7,7 +7,7 @@
 
 #include <vector>
 
-namespace lockstep::services {
+namespace lockstep::models {
 
 /// The settings of the client, for the service's face.
 std::vector<world::SettingFace> redis_client_settings(bool with_replicas);
@@ -43,4 +43,4 @@ private:
     kv::Client redis_;
 };
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

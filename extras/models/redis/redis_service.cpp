@@ -9,7 +9,7 @@
 #include <array>
 #include <map>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace redis_model {
 namespace {
 
@@ -157,4 +157,4 @@ world::ServiceFace redis_failover_face() {
     return with_failover;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -18,7 +18,7 @@
 ///
 /// Sources: Redisson 4.7.0, RedissonLock.java, renewal/RenewalTask.java and renewal/LockTask.java;
 /// redis-py 4.3.4, redis/lock.py (0.1 s between attempts); Redis 7.0.15, redis.conf.
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_redis(const scenario::Resolved& settings,
                                            world::Recorder& recorder);
@@ -35,4 +35,4 @@ std::unique_ptr<world::Service> make_redis_failover(const scenario::Resolved& se
                                                     world::Recorder& recorder);
 world::ServiceFace redis_failover_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

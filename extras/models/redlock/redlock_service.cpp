@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace redlock_model {
 namespace {
 
@@ -269,4 +269,4 @@ world::ServiceFace redlock_with_tokens_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

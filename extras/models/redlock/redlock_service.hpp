@@ -21,7 +21,7 @@
 /// Sources: https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/ (5 to 50 ms
 /// for the timeout of a server); node-redlock 5.0.0-beta.2, dist/esm/index.js (acquire, extend,
 /// using), and runs of it with ioredis 5.11.1.
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_redlock(const scenario::Resolved& settings,
                                              world::Recorder& recorder);
@@ -33,4 +33,4 @@ world::ServiceFace redlock_face();
 /// shows what follows from that.
 world::ServiceFace redlock_with_tokens_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::zookeeper_model {
+namespace lockstep::models::zookeeper_model {
 namespace {
 
 /// Keeps the connection's ids apart from those of its client's other calls.
@@ -127,4 +127,4 @@ std::optional<Connection::News> Connection::hang_up(News::Kind why) {
     return was_connected ? std::optional(News{why}) : std::nullopt;
 }
 
-}  // namespace lockstep::services::zookeeper_model
+}  // namespace lockstep::models::zookeeper_model

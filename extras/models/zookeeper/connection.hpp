@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::services::zookeeper_model {
+namespace lockstep::models::zookeeper_model {
 
 /// The connection over which ZooKeeper's client keeps its session alive.
 ///
@@ -87,4 +87,4 @@ private:
     sim::Condition changed_;
 };
 
-}  // namespace lockstep::services::zookeeper_model
+}  // namespace lockstep::models::zookeeper_model

@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::services {
+namespace lockstep::models {
 namespace zookeeper_model {
 namespace {
 
@@ -261,4 +261,4 @@ world::ServiceFace zookeeper_face() {
     return face;
 }
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

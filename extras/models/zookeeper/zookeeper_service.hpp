@@ -25,10 +25,10 @@
 /// Sources: Curator 5.9.0, InterProcessMutex.java, LockInternals.java and LeaderLatch.java;
 /// ZooKeeper 3.9.5, ClientCnxn.java, and shutdown in Learner.java and Leader.java;
 /// https://zookeeper.apache.org/doc/current/recipes.html (why not everybody should watch the lock).
-namespace lockstep::services {
+namespace lockstep::models {
 
 std::unique_ptr<world::Service> make_zookeeper(const scenario::Resolved& settings,
                                                world::Recorder& recorder);
 world::ServiceFace zookeeper_face();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::models

@@ -14,7 +14,7 @@
 
 /// All that situations know of the world. They touch no clock, process or socket themselves, so
 /// an engine may be real (live/real) or simulated.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// The test cannot go on, because of the user's command or server. The text may have several lines.
 struct Refusal : std::runtime_error {
@@ -137,4 +137,4 @@ public:
     virtual std::string version() const = 0;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

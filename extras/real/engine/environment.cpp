@@ -4,10 +4,9 @@
 
 #include <cstddef>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
-Environment environment_of(const Setup& setup, const Role& role,
-                           const std::vector<live::Node>& servers,
+Environment environment_of(const Setup& setup, const Role& role, const std::vector<Node>& servers,
                            const std::filesystem::path& folder) {
     Environment all{{"PYTHONUNBUFFERED=1"}, {}};
     const auto add = [&](const char* variable, const char* placeholder, const std::string& value) {
@@ -29,20 +28,20 @@ Environment environment_of(const Setup& setup, const Role& role,
     add("LOCK_HOST", "host", servers.front().host);
     add("LOCK_PORT", "port", std::to_string(servers.front().ports.front()));
     const bool has_sentinels = setup.teamwork() == Teamwork::Failover;
-    if (has_sentinels) add("LOCK_PRIMARY_NAME", "primary_name", live::primary_name);
+    if (has_sentinels) add("LOCK_PRIMARY_NAME", "primary_name", primary_name);
     std::vector<std::string> addresses;
-    for (std::size_t i = has_sentinels ? live::first_sentinel : 0; i < servers.size(); ++i)
+    for (std::size_t i = has_sentinels ? first_sentinel : 0; i < servers.size(); ++i)
         addresses.push_back(servers[i].address());
     add("LOCK_SERVERS", "servers", joined(addresses, ","));
     if (setup.server == nullptr) return all;
     for (const std::string& entry : setup.server->client_environment)
         all.variables.push_back(entry);
     if (setup.server->client_settings == nullptr) return all;
-    live::Node entrance = servers.front();
+    Node entrance = servers.front();
     if (entrance.folder.empty()) entrance.folder = folder;  // a proxy has none
     for (const std::string& entry : setup.server->client_settings(entrance))
         all.variables.push_back(entry);
     return all;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// What a client is told about its lock (docs/other-locks/live.md).
 struct Environment {
@@ -19,8 +19,7 @@ struct Environment {
 
 /// `servers` has the addresses at which this client reaches each server. All clients of a trial
 /// share `folder`. Also writes the files that the variables name.
-Environment environment_of(const Setup& setup, const Role& role,
-                           const std::vector<live::Node>& servers,
+Environment environment_of(const Setup& setup, const Role& role, const std::vector<Node>& servers,
                            const std::filesystem::path& folder);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -5,7 +5,7 @@
 #include <sstream>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 std::string_view name_of(Verb verb) {
     switch (verb) {
@@ -47,8 +47,7 @@ Message parse_line(std::string_view line) {
                          : second == "no" ? Answer::No
                                           : Answer::Unknown;
         // Only a whole number can be a fencing token. Libraries also call their random IDs tokens.
-        if (verb == Verb::Acquire && second == "ok")
-            message.token = harness::whole_number_in(third);
+        if (verb == Verb::Acquire && second == "ok") message.token = text::whole_number_in(third);
     }
     return message;
 }
@@ -65,4 +64,4 @@ std::vector<std::string> LineBuffer::add(std::string_view bytes) {
     return lines;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

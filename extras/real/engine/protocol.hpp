@@ -7,7 +7,7 @@
 #include <vector>
 
 /// The lines that Lockstep and an adapter exchange (docs/other-locks/live.md).
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 inline constexpr const char* lock_name = "job";
 
@@ -52,4 +52,4 @@ private:
     std::string rest_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -13,10 +13,10 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
-using live::Expiry;
-using live::Teamwork;
+using real::Expiry;
+using real::Teamwork;
 
 /// What all situations of one command share.
 struct Setup {
@@ -24,7 +24,7 @@ struct Setup {
     bool is_wrapper = false;
     std::vector<std::string> more_commands = {};  ///< other versions, which run side by side
 
-    const live::ServerKind* server = nullptr;  ///< null: `server_command`
+    const ServerKind* server = nullptr;  ///< null: `server_command`
     std::string server_program;
     std::string server_command;
     std::string server_ready;
@@ -107,10 +107,10 @@ struct Setup {
         return all;
     }
     /// What reports about these commands must hide.
-    verify::Secrets secrets() const {
+    Secrets secrets() const {
         std::string all = all_commands() + "\n" + server_command + "\n" + server_ready;
         for (const Setup& part : parts) all += "\n" + part.server_ready;
-        return verify::Secrets(all);
+        return Secrets(all);
     }
     /// all_commands(), for a report.
     std::string shown_commands() const { return secrets().without_variables(all_commands()); }
@@ -125,4 +125,4 @@ struct Setup {
     Duration session_timeout() const { return lease * 2 + seconds(2); }
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -1,6 +1,6 @@
 #include "extras/real/engine/stack_trace.hpp"
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 bool is_unindented_frame(std::string_view line) {
     const auto has = [&](std::string_view part) { return line.find(part) != line.npos; };
@@ -21,4 +21,4 @@ bool is_unindented_frame(std::string_view line) {
            (line.starts_with("created by ") && has(" in goroutine "));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -4,7 +4,7 @@
 
 #include <map>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 void assert_sound(const Trace& trace) {
     std::map<std::size_t, Time> idle_since;
@@ -26,4 +26,4 @@ void assert_sound(const Trace& trace) {
                         fault.to);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -11,7 +11,7 @@
 
 /// What happened in one situation. All times are those of Engine::now(): a
 /// question has the time just before it was sent, and an answer the time just after it was read.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 using Time = std::int64_t;
 inline constexpr Time never = INT64_MAX;
@@ -116,4 +116,4 @@ struct Trace {
 /// Asserts what the judges rely on, so that a bug of Lockstep is not taken for the library's.
 void assert_sound(const Trace& trace);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

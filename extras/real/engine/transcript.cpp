@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 bool is_frame(std::string_view line) {
@@ -24,8 +24,7 @@ void fold_stack_trace(std::deque<std::string>& lines) {
 
 }  // namespace
 
-Transcript::Transcript(std::ofstream file, verify::Secrets secrets,
-                       std::function<std::int64_t()> clock)
+Transcript::Transcript(std::ofstream file, Secrets secrets, std::function<std::int64_t()> clock)
     : file_(std::move(file)),
       secrets_(std::move(secrets)),
       clock_(std::move(clock)),
@@ -44,8 +43,8 @@ void Transcript::add(const std::string& speaker, const std::string& said) {
     std::size_t& bytes = bytes_[speaker];
     if (bytes > most_bytes) return;
     const std::string entry =
-        fmt::format("{:>7}  {:<8}  {}\n", harness::seconds_text(clock_() - began_), speaker,
-                    harness::printable(line));
+        fmt::format("{:>7}  {:<8}  {}\n", text::seconds_text(clock_() - began_), speaker,
+                    text::printable(line));
     bytes += entry.size();
     file_ << entry
           << (bytes > most_bytes ? "(all further lines of " + speaker + " are left out)\n" : "");
@@ -57,8 +56,8 @@ std::string Transcript::last_lines(const std::string& speaker) const {
     if (last == last_.end()) return speaker + " has printed nothing.";
     std::string text = "The last lines of " + speaker + ":";
     for (const std::string& line : last->second)
-        text += "\n    " + harness::printable(line.substr(0, columns));
+        text += "\n    " + text::printable(line.substr(0, columns));
     return text;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Stands before each line that an adapter writes to its standard error.
 inline constexpr std::string_view stderr_mark = "(stderr) ";
@@ -20,7 +20,7 @@ inline constexpr std::string_view stderr_mark = "(stderr) ";
 class Transcript {
 public:
     /// `clock` returns the time in ns.
-    Transcript(std::ofstream file, verify::Secrets secrets, std::function<std::int64_t()> clock);
+    Transcript(std::ofstream file, Secrets secrets, std::function<std::int64_t()> clock);
 
     /// The line may contain any bytes.
     void add(const std::string& speaker, const std::string& said);
@@ -30,15 +30,15 @@ public:
     void forget(const std::string& speaker) { last_.erase(speaker); }
 
     /// What add() hides. A run adds the passwords that it sees.
-    verify::Secrets& secrets() { return secrets_; }
+    Secrets& secrets() { return secrets_; }
 
 private:
     std::ofstream file_;
-    verify::Secrets secrets_;
+    Secrets secrets_;
     std::function<std::int64_t()> clock_;
     std::int64_t began_;
     std::map<std::string, std::size_t> bytes_;
     std::map<std::string, std::deque<std::string>> last_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

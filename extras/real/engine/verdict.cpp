@@ -6,7 +6,7 @@
 #include <array>
 #include <cstddef>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 struct OutcomeName {
@@ -57,7 +57,7 @@ std::string rough_text(Duration span) {
                                : span >= seconds(1) ? milliseconds(100)
                                                     : milliseconds(1))
                                   .ns;
-    return harness::span_text({std::max(step, (span.ns + step / 2) / step * step)});
+    return text::span_text({std::max(step, (span.ns + step / 2) / step * step)});
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

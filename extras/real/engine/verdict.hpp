@@ -9,7 +9,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// The result of a situation. If several apply, the last of them counts.
 enum class Outcome : std::uint8_t {
@@ -118,7 +118,7 @@ inline auto members_of(Verdict& verdict) {
                     has_idle_details);
 }
 
-/// Like harness::span_text, with as few digits as a measured time deserves.
+/// Like text::span_text, with as few digits as a measured time deserves.
 std::string rough_text(Duration span);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <initializer_list>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
@@ -92,4 +92,4 @@ std::string why_unplayable(const sim::FaultPlan& plan, const Setup& setup, std::
     return "";
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -9,7 +9,7 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 /// How soon the player looks again while a fault waits for a message or for a role.
@@ -431,4 +431,4 @@ std::vector<harness::FaultCount> FaultPlayer::counts() const {
     return counts;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 std::string name_of(const Party& party);
 /// Also knows the scenarios' names of clients, worker-a and so on.
@@ -147,4 +147,4 @@ private:
     Time leader_asked_ = never;          ///< when a question was asked that has no answer yet
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

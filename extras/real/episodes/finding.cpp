@@ -17,21 +17,20 @@
 #include <system_error>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 constexpr std::size_t story_lines_printed = 10;
 constexpr std::size_t story_lines_kept = 30;
 
 std::string headline_of(const Finding& finding) {
-    return fmt::format("{}: {}", finding.kind,
-                       harness::printable(finding.played.result.verdict.text));
+    return fmt::format("{}: {}", finding.kind, text::printable(finding.played.result.verdict.text));
 }
 
-std::string failure_line(const Finding& finding, const harness::Printing& printing) {
+std::string failure_line(const Finding& finding, const text::Printing& printing) {
     return fmt::format("{}{}  {}\n",
-                       finding.excuse.empty() ? printing.paint(harness::Tone::Bad, "FAIL")
-                                              : printing.paint(harness::Tone::Warn, "INCONCLUSIVE"),
+                       finding.excuse.empty() ? printing.paint(text::Tone::Bad, "FAIL")
+                                              : printing.paint(text::Tone::Warn, "INCONCLUSIVE"),
                        finding.names_seed ? fmt::format(" seed {}", finding.run) : "",
                        headline_of(finding));
 }
@@ -53,7 +52,7 @@ void record(const Finding& finding, Repro& repro) {
     repro.kind = result.kind;
     repro.digest = digest_text(result.digest);
     repro.build = harness::build_id();
-    repro.version = harness::own_version();
+    repro.version = repro::own_version();
 }
 
 /// A repro has the commands as they were typed, so only its owner may read it.
@@ -61,8 +60,8 @@ Result<std::string> keep_privately(const std::string& text, const std::string& d
                                    const std::string& name) {
     std::error_code reported_below;
     std::filesystem::create_directories(directory, reported_below);
-    const live::PrivateFiles scope;
-    return harness::keep_repro_text(text, directory, name);
+    const PrivateFiles scope;
+    return repro::keep_repro_text(text, directory, name);
 }
 
 /// Plays what the file says, and keeps the timeline of that run. Returns a doubt, or "".
@@ -88,7 +87,7 @@ std::string doubt_about(const Workers& workers, const Repro& repro) {
                                  [&](const KeptFiles& kept) { return repro.play(workers, kept); });
 }
 
-void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOptions* shrinking,
+void work_out(Finding& finding, const Workers& workers, const repro::ShrinkOptions* shrinking,
               const ReproPlace& place) {
     Repro& example = *finding.example;
     if (finding.played.repeats == false) finding.doubt = doubt_about(workers, example);
@@ -109,11 +108,10 @@ void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOpt
     }
     finding.repro = path.value();
     if (!harness::StopSignals::caught()) finding.doubt = replay_file(finding, workers);
-    finding.again =
-        finding.doubt.empty()
-            ? fmt::format("{} replay {}", harness::program_word(harness::program_name()),
-                          harness::shell_path(finding.repro))
-            : "";
+    finding.again = finding.doubt.empty()
+                        ? fmt::format("{} replay {}", text::program_word(harness::program_name()),
+                                      text::shell_path(finding.repro))
+                        : "";
 }
 
 std::string files_text(const std::string& stem, bool is_verbose) {
@@ -127,7 +125,7 @@ std::string files_text(const std::string& stem, bool is_verbose) {
     return text;
 }
 
-std::string finding_text(const Finding& finding, const harness::Printing& printing) {
+std::string finding_text(const Finding& finding, const text::Printing& printing) {
     const EpisodeResult& result = finding.played.result;
     const std::size_t width = report_width(printing);
     const bool is_verbose = printing.verbose;
@@ -148,11 +146,11 @@ std::string finding_text(const Finding& finding, const harness::Printing& printi
            files_text(finding.stem, is_verbose) + way_to_repeat(finding);
 }
 
-std::string brief_finding_text(const Finding& finding, const harness::Printing& printing) {
+std::string brief_finding_text(const Finding& finding, const text::Printing& printing) {
     return failure_line(finding, printing) +
            labelled("excuse", finding.excuse, report_width(printing)) +
            labelled("warning", finding.doubt.substr(0, finding.doubt.find('\n'))) +
            way_to_repeat(finding);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

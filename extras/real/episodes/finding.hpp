@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// One kind of failure, and what is known about its example.
 struct Finding {
@@ -45,14 +45,14 @@ std::string doubt_about(const Workers& workers, const Repro& repro);
 /// Shrinks the failing run, writes a repro file, and replays the file to test it. Shrinking is
 /// skipped if `shrinking` is null or the run is not reproducible. After Ctrl-C, the function only
 /// writes the file.
-void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOptions* shrinking,
+void work_out(Finding& finding, const Workers& workers, const repro::ShrinkOptions* shrinking,
               const ReproPlace& place);
 
 /// Names those files of the stem that exist. Only `is_verbose` adds the history.
 std::string files_text(const std::string& stem, bool is_verbose);
 /// The verdict, the story, and what to do next.
-std::string finding_text(const Finding& finding, const harness::Printing& printing);
+std::string finding_text(const Finding& finding, const text::Printing& printing);
 /// The same without the story, for each finding after the first.
-std::string brief_finding_text(const Finding& finding, const harness::Printing& printing);
+std::string brief_finding_text(const Finding& finding, const text::Printing& printing);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -9,7 +9,7 @@
 
 #include <span>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 std::string option_text(Duration span) {
     const std::int64_t ms = span.ns / milliseconds(1).ns;
@@ -23,8 +23,8 @@ std::string option_text(Duration span) {
 static std::string shown_word(const std::string& typed, const std::string& shown) {
     const bool may_expand = shown.find('$') != shown.npos &&
                             typed.find_first_of("$`'\"\\!") == typed.npos &&
-                            harness::printable(shown) == shown;
-    return may_expand ? '"' + shown + '"' : harness::shell_word(shown);
+                            text::printable(shown) == shown;
+    return may_expand ? '"' + shown + '"' : text::shell_word(shown);
 }
 
 std::string options_text(const Keys& options,
@@ -57,11 +57,11 @@ std::string options_text(const Keys& options,
 }
 
 std::uint64_t checksum_of(const Keys& options) {
-    const verify::Secrets secrets;
+    const Secrets secrets;
     const std::string text = options_text(
         options, [&](const std::string& value) { return secrets.gist_of_command(value); });
     // So few bits cannot give a value away.
     return hash_bytes(std::as_bytes(std::span(text))) & 0xff'ffff;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// The values of an option that may be repeated. They may contain commas.
 struct Commands : std::vector<std::string> {};
@@ -34,4 +34,4 @@ std::uint64_t checksum_of(const Keys& options);
 /// "5m", "90s" or "1500ms"
 std::string option_text(Duration span);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

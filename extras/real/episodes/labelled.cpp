@@ -6,7 +6,7 @@
 #include <sstream>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 std::string labelled(std::string_view label, const std::string& text, std::size_t width) {
     constexpr std::size_t label_width = 11;
@@ -17,7 +17,7 @@ std::string labelled(std::string_view label, const std::string& text, std::size_
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line); label = "")
         out += fmt::format("  {:<{}}{}\n", label, label_width,
-                           harness::wrapped(harness::printable(line), label_width + 2, width));
+                           text::wrapped(text::printable(line), label_width + 2, width));
     return out;
 }
 
@@ -29,9 +29,9 @@ std::string brief_details(const std::string& details) {
     return out;
 }
 
-std::size_t report_width(const harness::Printing& printing) {
+std::size_t report_width(const text::Printing& printing) {
     constexpr std::size_t widest = 110;
     return printing.width == 0 ? widest : std::min(printing.width, widest);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

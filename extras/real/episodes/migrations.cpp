@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 /// The first format of both tools had no key for its number.
@@ -36,4 +36,4 @@ void migrate_shard_of_verify(nlohmann::json& shard) {
     if (format < 5) shard.emplace("command_checksum", 0U);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

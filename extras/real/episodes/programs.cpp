@@ -15,7 +15,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 namespace fs = std::filesystem;
@@ -44,7 +44,7 @@ std::string hash_of_file(const std::string& path) {
 std::set<std::string> files_named_in(const Setup& setup) {
     const std::string text =
         fmt::format("{} {} {} {} ", setup.all_commands(), setup.server_command, setup.server_ready,
-                    harness::shell_word(setup.server_program));
+                    text::shell_word(setup.server_program));
     std::set<std::string> files;
     std::string word;
     char quote = 0;
@@ -92,7 +92,7 @@ Programs programs_of(const Setup& setup, const std::vector<std::string>& inputs)
         const bool stands_alone = (is_below && !std::exchange(has_one_below, true)) ||
                                   named.contains(file) ||
                                   (is_program(file) && programs.hashes.size() < most_programs);
-        if (stands_alone && harness::printable(path) == path)
+        if (stands_alone && text::printable(path) == path)
             programs.hashes[path] = hash;
         else
             others.insert(path + hash);
@@ -130,4 +130,4 @@ std::vector<std::string> differences(const Programs& before, const Programs& now
     return sentences;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Tells whether a later run has the same programs. Hashes have sixteen hex digits.
 struct Programs {
@@ -27,4 +27,4 @@ std::vector<std::string> changed_files(const Programs& before);
 /// Returns the sentences of changed_files(), and one for each other difference between two runs.
 std::vector<std::string> differences(const Programs& before, const Programs& now);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

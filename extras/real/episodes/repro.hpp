@@ -11,11 +11,11 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 struct ShrinkOptions;
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 struct Finding;
 
@@ -53,7 +53,7 @@ struct Repro {
     virtual Variant play_variant(const Workers& workers, std::int64_t number) const = 0;
     /// Shrinks the episode, unless `shrinking` is null, and tells the finding what has come of it.
     virtual void explain(Finding& finding, const Workers& workers,
-                         const harness::ShrinkOptions* shrinking) = 0;
+                         const repro::ShrinkOptions* shrinking) = 0;
     /// Says why a run without the failure proves nothing. Empty if it may prove a repair.
     virtual std::string why_idle(const EpisodeResult& result) const = 0;
     /// Measures the programs again. Returns true if that changes the run.
@@ -75,4 +75,4 @@ struct Repro {
     std::vector<int> fault_lines;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 using scenario::Field;
@@ -87,7 +87,7 @@ std::vector<Field> fields_in(ReproFile& file) {
 
 std::string table_text(std::vector<Field> fields, std::string_view table) {
     std::erase_if(fields, [&](const Field& field) { return !field.key.starts_with(table); });
-    return escape_stray_bytes(scenario::other_tables(fields));
+    return text::escape_stray_bytes(scenario::other_tables(fields));
 }
 
 /// These return what was expected instead of the value.
@@ -201,7 +201,7 @@ std::string ReproFile::content_now() {
 std::string ReproFile::text(std::uint64_t newest_format) {
     std::string story;
     std::istringstream lines(repro.story);
-    for (std::string line; std::getline(lines, line);) story += harness::printable(line) + "\n";
+    for (std::string line; std::getline(lines, line);) story += text::printable(line) + "\n";
     format = newest_format;
     content = content_now();
     std::vector<Field> all = fields_in(*this);
@@ -218,9 +218,9 @@ std::optional<Error> ReproFile::read(const std::string& from, std::uint64_t newe
     if (!loaded) return loaded.error();
     file = std::move(loaded).value();
     for (scenario::Setting& setting : file.others) {
-        setting.field.key = restore_stray_bytes(setting.field.key);
-        setting.field.value = restore_stray_bytes(setting.field.value);
-        for (std::string& word : setting.words) word = restore_stray_bytes(word);
+        setting.field.key = text::restore_stray_bytes(setting.field.key);
+        setting.field.value = text::restore_stray_bytes(setting.field.value);
+        for (std::string& word : setting.words) word = text::restore_stray_bytes(word);
     }
     for (const scenario::Setting& setting : file.others)
         if (setting.field.key == "live.format" &&
@@ -260,4 +260,4 @@ std::optional<Error> unplayable_fault(
     return std::nullopt;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 inline constexpr Duration longest_span_of_repro = seconds(3600) * 24 * 30;
 
@@ -40,4 +40,4 @@ std::optional<Error> unplayable_fault(
     const Repro& repro, const std::string& path, const sim::FaultPlan& faults,
     const std::function<std::string(const sim::FaultPlan&)>& why_unplayable);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -23,7 +23,7 @@ inline auto members_of(FaultCount& one) {
 
 /// An episode is one run of real programs in the sandbox. This folder has what all tools do with
 /// episodes: play, shrink, store, replay and count them. Each tool says what its episodes are.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 struct EpisodeResult {
     std::string error = {};  ///< why the programs could not be run. If so, only `lacks` is valid
@@ -85,4 +85,4 @@ auto members_of(PlayedAs<RunResult>& one) {
 bool is_same_run(const Played& one, const Played& other);
 std::string digest_text(std::uint64_t digest);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

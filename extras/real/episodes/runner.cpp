@@ -11,7 +11,7 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 namespace fs = std::filesystem;
@@ -67,8 +67,8 @@ std::string digest_text(std::uint64_t digest) {
     return fmt::format("{:016x}", digest);
 }
 
-Result<live::WorkFolder> Workers::make_folder() {
-    auto work = live::WorkFolder::make();
+Result<WorkFolder> Workers::make_folder() {
+    auto work = WorkFolder::make();
     if (!work) return work;
     folder = work.value().path();
     fs::create_directory(folder / "runs");
@@ -111,7 +111,7 @@ harness::Exploration Workers::call_all(
 }
 
 std::string Workers::difference_in(
-    const verify::Secrets& secrets,
+    const Secrets& secrets,
     const std::function<std::optional<Played>(const KeptFiles&)>& play) const {
     return where_runs_differ(folder / "run", secrets, [&](const fs::path& trace) {
         const std::optional<Played> played = play({"", trace});
@@ -120,4 +120,4 @@ std::string Workers::difference_in(
     });
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -15,7 +15,7 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// The files that a run leaves.
 struct KeptFiles {
@@ -43,7 +43,7 @@ struct Workers {
     std::function<void(const std::string&)> on_notice = nullptr;
 
     /// Sets `folder`. Keep the result until the last run has ended.
-    Result<live::WorkFolder> make_folder();
+    Result<WorkFolder> make_folder();
     /// For Setup::store.
     std::filesystem::path store() const { return folder / "store"; }
 
@@ -57,7 +57,7 @@ struct Workers {
     /// For an episode that has given two different runs. Plays it again with traces, and names
     /// their first difference and its likely source.
     std::string difference_in(
-        const verify::Secrets& secrets,
+        const Secrets& secrets,
         const std::function<std::optional<Played>(const KeptFiles&)>& play) const;
 };
 
@@ -76,7 +76,7 @@ struct RunnerOf {
         const auto play = [&](const EpisodeFiles& files) {
             Subject tested = subject;
             tested.setup.store = workers.store();
-            return lockstep::packed(play_episode(tested, episode, files));
+            return lockstep::packed(live::play_episode(tested, episode, files));
         };
         const Workers::Answer answer = workers.call_apart(play, kept);
         Played played{{}, answer.processor, !answer.packed};
@@ -113,4 +113,4 @@ struct RunnerOf {
     }
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -10,7 +10,7 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 using Json = nlohmann::json;
@@ -52,9 +52,9 @@ Json common_part(const Json& shard) {
 }
 
 Result<Json> report_in(const std::string& path) {
-    const auto text = data::read_document(path, largest_report);
+    const auto text = input::read_document(path, largest_report);
     if (!text) return text.error();
-    if (data::check_json_nesting(text.value())) return no_report(path);
+    if (input::check_json_nesting(text.value())) return no_report(path);
     return Json::parse(text.value(), nullptr, false);
 }
 
@@ -190,4 +190,4 @@ Error ended_early(std::size_t rows, std::uint64_t planned) {
             {}};
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// One value in the JSON of a shard. If it is not what the caller expects, its functions throw
 /// what merge_shards() turns into an error.
@@ -54,4 +54,4 @@ Result<std::uint64_t> merge_shards(const std::vector<std::string>& paths, bool i
                                    const std::function<void(ShardValue)>& add_own);
 Error ended_early(std::size_t rows, std::uint64_t planned);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

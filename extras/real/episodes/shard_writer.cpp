@@ -8,12 +8,12 @@
 #include <sstream>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
-using harness::printable;
-using history::JsonObject;
-using CaseResult = harness::JunitCase::Result;
+using text::JsonObject;
+using text::printable;
+using CaseResult = text::JunitCase::Result;
 
 /// This is the same in all shards.
 std::string exploration_json(const Tally& tally, const ShardFacts& facts) {
@@ -24,7 +24,7 @@ std::string exploration_json(const Tally& tally, const ShardFacts& facts) {
         .number("first_seed", facts.numbers.first)
         .number("seeds", facts.numbers.count)
         .number("shards", tally.shard.value_or(harness::Shard{}).count)
-        .raw("expect", array_of(facts.expected, text_json))
+        .raw("expect", text::array_of(facts.expected, text_json))
         .str();
 }
 
@@ -46,7 +46,7 @@ std::string some_of(const std::vector<std::uint64_t>& seeds) {
     for (std::size_t i = 0; i < std::min(seeds.size(), most_named); ++i)
         named.push_back(std::to_string(seeds[i]));
     if (seeds.size() > most_named) named.emplace_back("...");
-    return fmt::format("{} ({})", harness::counted(seeds.size(), "seed"), joined(named));
+    return fmt::format("{} ({})", text::counted(seeds.size(), "seed"), joined(named));
 }
 
 std::string text_json(const std::string& text) {
@@ -63,15 +63,14 @@ const char* truth_json(std::optional<bool> truth) {
 void ShardFacts::add_row(JsonObject own_keys, const RunRow& row, std::uint64_t work) {
     all_work += work;
     simulated += row.simulated;
-    rows.push_back(
-        own_keys.number("seed", row.number)
-            .text("result", row.result)
-            .raw("digest", row.digest ? history::quoted(digest_text(*row.digest)) : "null")
-            .raw("repeats", truth_json(row.repeats))
-            .number("grants", work)
-            .number("faults", row.faults)
-            .number("simulated_ns", row.simulated.ns)
-            .str());
+    rows.push_back(own_keys.number("seed", row.number)
+                       .text("result", row.result)
+                       .raw("digest", row.digest ? text::quoted(digest_text(*row.digest)) : "null")
+                       .raw("repeats", truth_json(row.repeats))
+                       .number("grants", work)
+                       .number("faults", row.faults)
+                       .number("simulated_ns", row.simulated.ns)
+                       .str());
 }
 
 std::string finding_json(const Finding& finding) {
@@ -84,12 +83,13 @@ std::string finding_json(const Finding& finding) {
     return json.text("kind", finding.kind)
         .text("text", printable(finding.played.result.verdict.text))
         .raw("expected", truth_json(finding.is_expected))
-        .raw("seeds", array_of(finding.runs, [](std::uint64_t n) { return std::to_string(n); }))
+        .raw("seeds",
+             text::array_of(finding.runs, [](std::uint64_t n) { return std::to_string(n); }))
         .number("seed", finding.run)
         .raw("repeats", truth_json(finding.doubt.empty() ? finding.played.repeats : false))
         .text("warning", printable(finding.doubt))
         .text("shrunk", finding.reduction)
-        .raw("faults", array_of(finding.faults, text_json))
+        .raw("faults", text::array_of(finding.faults, text_json))
         .text("advice", finding.advice)
         .text("repro", printable(finding.repro))
         .text("timeline", file(".html"))
@@ -119,24 +119,24 @@ std::string shard_json(const Tally& tally, const ShardFacts& facts) {
                .number("grants", facts.all_work)
                .number("simulated_ns", facts.simulated.ns)
                .number("processor_ns", tally.processor.ns)
-               .raw("faults", array_of(tally.faults, fault_json))
-               .raw("inconclusive", array_of(facts.doubts, text_json))
-               .raw("did_not_hit", array_of(tally.did_not_hit,
-                                            [](const auto& miss) {
-                                                return JsonObject()
-                                                    .text("text", printable(miss.first))
-                                                    .number("seeds", miss.second)
-                                                    .str();
-                                            }))
-               .raw("lacks", array_of(tally.lacks, text_json))
-               .raw("not_tested", array_of(facts.not_tested, text_json))
-               .raw("failures", array_of(tally.findings, finding_json))
-               .raw("seeds", array_of(facts.rows, std::identity()))
+               .raw("faults", text::array_of(tally.faults, fault_json))
+               .raw("inconclusive", text::array_of(facts.doubts, text_json))
+               .raw("did_not_hit", text::array_of(tally.did_not_hit,
+                                                  [](const auto& miss) {
+                                                      return JsonObject()
+                                                          .text("text", printable(miss.first))
+                                                          .number("seeds", miss.second)
+                                                          .str();
+                                                  }))
+               .raw("lacks", text::array_of(tally.lacks, text_json))
+               .raw("not_tested", text::array_of(facts.not_tested, text_json))
+               .raw("failures", text::array_of(tally.findings, finding_json))
+               .raw("seeds", text::array_of(facts.rows, std::identity()))
                .str() +
            "\n";
 }
 
-harness::JunitCase junit_case(const Finding& finding) {
+text::JunitCase junit_case(const Finding& finding) {
     const bool counts = !finding.is_expected && finding.excuse.empty();
     return {finding.group.empty() ? finding.kind : finding.kind + ": " + finding.group,
             counts ? CaseResult::Failed : CaseResult::Skipped, finding.kind,
@@ -145,13 +145,12 @@ harness::JunitCase junit_case(const Finding& finding) {
             finding_text(finding, {.paint = {}, .verbose = true})};
 }
 
-harness::JunitCase junit_error(const std::string& range, const char* kind,
-                               const std::string& text) {
+text::JunitCase junit_error(const std::string& range, const char* kind, const std::string& text) {
     return {fmt::format("{}: {}", range, kind), CaseResult::Error, kind,
             text.substr(0, text.find('\n')), text};
 }
 
-void add_mishaps(harness::JunitSuite& suite, const Tally& tally, const std::string& range,
+void add_mishaps(text::JunitSuite& suite, const Tally& tally, const std::string& range,
                  const std::vector<std::uint64_t>& timed_out) {
     const auto add_error = [&](const char* kind, const std::string& text) {
         suite.cases.push_back(junit_error(range, kind, text));
@@ -164,4 +163,4 @@ void add_mishaps(harness::JunitSuite& suite, const Tally& tally, const std::stri
     if (!timed_out.empty()) add_error("timed-out", "no result in " + some_of(timed_out));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -8,11 +8,11 @@
 #include <vector>
 
 /// The JSON and the JUnit XML of a report.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// What the JSON of each tool has besides its Tally.
 struct ShardFacts {
-    history::JsonObject own = {};  ///< the keys that only this tool has
+    text::JsonObject own = {};  ///< the keys that only this tool has
     std::string server = {};
     harness::ExitCode exit_code = {};
     bool has_servers = true;
@@ -27,14 +27,14 @@ struct ShardFacts {
     std::vector<std::string> expected = {};
 
     /// `work` is stored under the key "grants".
-    void add_row(history::JsonObject own_keys, const RunRow& row, std::uint64_t work);
+    void add_row(text::JsonObject own_keys, const RunRow& row, std::uint64_t work);
     std::vector<std::string> rows = {};
     std::uint64_t all_work = 0;
     Duration simulated = {};
 };
 std::string shard_json(const Tally& tally, const ShardFacts& facts);
 
-using history::array_of;
+using text::array_of;
 
 std::string text_json(const std::string& text);
 const char* truth_json(std::optional<bool> truth);
@@ -43,11 +43,11 @@ std::string finding_json(const Finding& finding);
 /// "12 seeds (3, 8, 9, 14, 20, ...)"
 std::string some_of(const std::vector<std::uint64_t>& seeds);
 
-harness::JunitCase junit_case(const Finding& finding);
+text::JunitCase junit_case(const Finding& finding);
 /// `range` names all runs of the report.
-harness::JunitCase junit_error(const std::string& range, const char* kind, const std::string& text);
+text::JunitCase junit_error(const std::string& range, const char* kind, const std::string& text);
 /// Adds a case for missing calls, for an error, for Ctrl-C and for runs that have timed out.
-void add_mishaps(harness::JunitSuite& suite, const Tally& tally, const std::string& range,
+void add_mishaps(text::JunitSuite& suite, const Tally& tally, const std::string& range,
                  const std::vector<std::uint64_t>& timed_out);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

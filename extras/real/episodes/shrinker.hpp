@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Keeps the smallest episode that is known to fail in one way. A tool offers the candidates, and
 /// has the functions key_of(episode) and size_of(subject, episode, result). A run of real programs
@@ -27,7 +27,7 @@ public:
     using RunResult = typename Runner::RunResult;
 
     Shrinker(const Runner& runner, Episode failed, RunResult failure,
-             const harness::ShrinkOptions& options)
+             const repro::ShrinkOptions& options)
         : episode(std::move(failed)),
           result(std::move(failure)),
           runner_(runner),
@@ -37,7 +37,7 @@ public:
         return (options_.budget.count() > 0 && elapsed() >= options_.budget - reserve) ||
                is_stopped();
     }
-    harness::ScenarioSize size() const { return size_of(runner_.subject, episode, result); }
+    repro::ScenarioSize size() const { return size_of(runner_.subject, episode, result); }
 
     /// Keeps the first candidate that fails in the same way, and returns its position.
     std::optional<std::size_t> take_first_of(const std::vector<Episode>& candidates) {
@@ -92,11 +92,11 @@ private:
     }
 
     const Runner& runner_;
-    const harness::ShrinkOptions& options_;
+    const repro::ShrinkOptions& options_;
     const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
     std::map<std::string, std::optional<RunResult>> refused_;  ///< by key_of() their episodes
     std::uint64_t tried_ = 0;
     std::uint64_t taken_ = 0;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 /// Another client may have done the harm, for example by a late release.
@@ -36,11 +36,11 @@ bool concerns(const StoryLine& line, const std::set<char>& clients) {
 std::string line_text(const StoryLine& line) {
     // A second line of a ranked one stands below the words after its name.
     const std::size_t end = line.rank > 0 ? line.text.find('\n') : std::string::npos;
-    return fmt::format("  {:>9}  {}\n", harness::seconds_text(line.at.ns),
-                       harness::printable(line.text.substr(0, end))) +
+    return fmt::format("  {:>9}  {}\n", text::seconds_text(line.at.ns),
+                       text::printable(line.text.substr(0, end))) +
            (end == std::string::npos
                 ? ""
-                : fmt::format("{:23}{}\n", "", harness::printable(line.text.substr(end + 1))));
+                : fmt::format("{:23}{}\n", "", text::printable(line.text.substr(end + 1))));
 }
 
 std::string ranked_story_text(const std::vector<StoryLine>& story, std::size_t most) {
@@ -110,4 +110,4 @@ std::string whole_story_text(const std::vector<StoryLine>& story) {
     return text;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

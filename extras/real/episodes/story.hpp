@@ -8,7 +8,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Ends the line of an acquire, which matters only for the clients of a violation.
 inline constexpr const char* asks_for_lock = " asks for the lock";
@@ -48,4 +48,4 @@ std::vector<std::size_t> lowest_ranks(const std::vector<StoryLine>& story, std::
 std::string story_text(const std::vector<StoryLine>& story, std::size_t most);
 std::string whole_story_text(const std::vector<StoryLine>& story);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

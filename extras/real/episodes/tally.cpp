@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 RunRow Tally::count(std::uint64_t number, const Played& played) {
     const EpisodeResult& result = played.result;
@@ -38,7 +38,7 @@ std::uint64_t Tally::failed() const {
 }
 
 std::string Tally::processor_text() const {
-    return processor < seconds(10) ? rough_text(processor) : harness::long_span_text(processor);
+    return processor < seconds(10) ? rough_text(processor) : text::long_span_text(processor);
 }
 
 Finding* add_failure(std::vector<Finding>& findings, std::uint64_t number, const Played& played,
@@ -58,4 +58,4 @@ Finding* add_failure(std::vector<Finding>& findings, std::uint64_t number, const
     return &*finding;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 struct RunRow {
     std::uint64_t number = 0;
@@ -62,4 +62,4 @@ std::vector<std::uint64_t> numbers_with(const std::vector<Row>& rows, std::strin
     return found;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -13,7 +13,7 @@
 #include <string>
 #endif
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 const BsonField* BsonField::part(std::string_view wanted) const {
     const auto found = std::ranges::find(parts, wanted, &BsonField::name);
@@ -176,4 +176,4 @@ BsonField bson_document(std::string_view bytes, const Secrets& secrets) {
 
 #endif
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

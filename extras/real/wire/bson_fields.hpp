@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 /// A field of a BSON document.
 struct BsonField {
@@ -27,4 +27,4 @@ bool reads_whole_bson();
 /// it has only its first part, which tells the name of a command and its collection.
 BsonField bson_document(std::string_view bytes, const Secrets& secrets);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 std::string_view Fields::bytes(std::size_t count) {
     if (count > rest_.size()) throw Unreadable();
@@ -74,4 +74,4 @@ std::string fraction_text(std::uint64_t microseconds) {
     return microseconds == 0 ? "" : text.substr(0, text.find_last_not_of('0') + 1);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -8,7 +8,7 @@
 #include <string_view>
 
 /// What the decoders share.
-namespace lockstep::verify {
+namespace lockstep::real {
 
 /// Reads the fields of one whole message. Throws Unreadable at a field that is cut off.
 class Fields {
@@ -55,4 +55,4 @@ bool is_among(std::string_view word, std::string_view list);
 /// Returns what follows the whole seconds: ".25" for 250,000, and nothing for 0.
 std::string fraction_text(std::uint64_t microseconds);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -15,7 +15,7 @@
 #include <span>
 
 // NOLINTBEGIN(misc-no-recursion): parsed_object() limits the depth
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 using Json = nlohmann::json;
@@ -243,5 +243,5 @@ std::optional<std::string> etcd_reply(std::string_view path, std::string_view bo
     return std::nullopt;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real
 // NOLINTEND(misc-no-recursion)

@@ -10,7 +10,7 @@
 #include <limits>
 #include <optional>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 namespace beast = boost::beast;
@@ -232,4 +232,4 @@ std::unique_ptr<Wire> http_wire(std::string_view first, Secrets& secrets) {
     return std::make_unique<HttpWire>(secrets);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

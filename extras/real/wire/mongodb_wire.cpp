@@ -9,7 +9,7 @@
 #include <map>
 #include <optional>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 constexpr std::size_t size_of_mongo_header = 16;
@@ -254,4 +254,4 @@ std::unique_ptr<Wire> mongodb_wire(std::string_view first, Secrets& secrets) {
     return std::make_unique<MongodbWire>(secrets);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 // The first byte of a packet.
@@ -185,4 +185,4 @@ bool MysqlReply::read_row(Fields fields, const MysqlColumns& columns, SqlResults
     return false;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

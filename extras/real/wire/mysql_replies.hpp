@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 /// The capabilities that change the format of packets. The upper half is MariaDB's own.
 namespace mysql_capability {
@@ -81,4 +81,4 @@ private:
     std::uint64_t statement_id_ = 0;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -4,7 +4,7 @@
 
 #include <bit>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 /// The types whose values are not text.
@@ -119,4 +119,4 @@ Wording mysql_binary_value(Fields& fields, MysqlType type, const Secrets& secret
     }
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -6,7 +6,7 @@
 #include <string_view>
 
 /// The encodings of values in the protocol of MySQL and MariaDB.
-namespace lockstep::verify {
+namespace lockstep::real {
 
 /// Reads a length-encoded integer.
 std::uint64_t mysql_number(Fields& fields);
@@ -28,4 +28,4 @@ Wording mysql_text_value(Fields& fields, MysqlType type, const Secrets& secrets)
 /// Reads a value in the binary encoding of prepared statements, and returns it for a story.
 Wording mysql_binary_value(Fields& fields, MysqlType type, const Secrets& secrets);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 constexpr std::size_t size_of_packet_header = 4;
@@ -311,4 +311,4 @@ std::unique_ptr<Wire> mysql_wire(std::string_view first, Secrets& secrets) {
     return std::make_unique<MysqlWire>(secrets);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

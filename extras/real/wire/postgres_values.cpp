@@ -12,7 +12,7 @@
 #include <chrono>
 #include <optional>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 /// The OIDs of built-in types never change.
@@ -246,4 +246,4 @@ Wording postgres_value(std::string_view bytes, bool is_binary, std::uint32_t typ
     return value;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -12,7 +12,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 // The first message of a connection has one of these codes, or the version of the protocol.
@@ -402,4 +402,4 @@ std::unique_ptr<Wire> postgres_wire(std::string_view first, Secrets& secrets) {
     return std::make_unique<PostgresWire>(secrets);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <charconv>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 /// Those with the flag `readonly` in Redis 7, and those that change only the connection.
@@ -89,4 +89,4 @@ bool runs_script(std::string_view name) {
     return is_among(name, " eval eval_ro evalsha evalsha_ro fcall fcall_ro ");
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

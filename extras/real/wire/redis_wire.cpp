@@ -13,7 +13,7 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 using Atoms = std::vector<std::string_view>;
@@ -415,4 +415,4 @@ std::unique_ptr<Wire> redis_wire(std::string_view first, Secrets& secrets) {
     return std::make_unique<RedisWire>(secrets);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -10,7 +10,7 @@
 #include <sstream>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 constexpr std::size_t shortest_value = 12;
@@ -190,4 +190,4 @@ std::vector<Assignment> assignments_in(std::string_view commands) {
     return all;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

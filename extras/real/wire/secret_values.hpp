@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 /// Finds given values in a text, also after a program has quoted or escaped them.
 class SecretValues {
@@ -57,4 +57,4 @@ struct Assignment {
 /// Leaves out values that the shell computes, such as that of URL=$HOST/jobs.
 std::vector<Assignment> assignments_in(std::string_view commands);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 constexpr std::size_t nowhere = std::string_view::npos;
@@ -498,4 +498,4 @@ bool names_secret(std::string_view name) {
     return secrecy_of(name) != Secrecy::None;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 /// Keeps secrets out of reports. Shows `***` for a password that it recognises, and `$NAME` for the
 /// long value of any other variable.
@@ -53,4 +53,4 @@ Secrecy secrecy_of(std::string_view name);
 /// True if a key, field or column of this name, such as `user:7:password`, may hold a secret.
 bool names_secret(std::string_view name);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

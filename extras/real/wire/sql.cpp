@@ -11,7 +11,7 @@
 #include <span>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 struct SqlToken {
@@ -325,4 +325,4 @@ Wording SqlResults::take() {
     return std::exchange(text_, {});
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

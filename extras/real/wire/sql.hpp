@@ -10,7 +10,7 @@
 #include <vector>
 
 /// What the decoders of PostgreSQL and MySQL share.
-namespace lockstep::verify {
+namespace lockstep::real {
 
 enum class Dialect : std::uint8_t { Postgres, Mysql };
 
@@ -58,4 +58,4 @@ private:
     std::map<std::size_t, std::vector<Secrecy>> earlier_secrecy_;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

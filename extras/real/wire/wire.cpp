@@ -5,7 +5,7 @@
 
 #include <cctype>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 void add_to_buffer(std::string& buffer, std::string_view bytes) {
     constexpr std::size_t largest_message = std::size_t{1} << 23;
@@ -27,7 +27,7 @@ std::string on_one_line(std::string_view bytes, std::size_t longest) {
 std::string shown_value(std::string_view bytes) {
     constexpr std::size_t longest = 2'000;
     const std::string text = on_one_line(bytes, longest);
-    return harness::printable(text) == text ? text : fmt::format("<{} bytes>", bytes.size());
+    return text::printable(text) == text ? text : fmt::format("<{} bytes>", bytes.size());
 }
 
 std::string shortened(const std::string& text, std::size_t most) {
@@ -38,4 +38,4 @@ std::string shortened(const std::string& text, std::size_t most) {
     return text.substr(0, end) + "...";
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

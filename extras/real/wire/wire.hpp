@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 /// The bytes are not those of the protocol, for example because TLS has begun.
 struct Unreadable : std::exception {};
@@ -66,4 +66,4 @@ std::string shown_value(std::string_view bytes);
 /// Returns at most so many bytes. "..." stands for the rest.
 std::string shortened(const std::string& text, std::size_t most);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

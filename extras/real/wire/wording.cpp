@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <span>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 namespace {
 
 std::string checksum_text(std::string_view bytes, std::uint64_t seed = 0) {
@@ -59,7 +59,7 @@ Wording text_wording(std::string_view bytes) {
     // A secret may begin before the limit, and is recognised only with its end.
     constexpr std::size_t beyond_limit = 4'000;
     Wording text(shown_value(bytes), on_one_line(bytes, longest_shown + beyond_limit));
-    if (harness::printable(text.shown) != text.shown || (text.shown.empty() && !bytes.empty()))
+    if (text::printable(text.shown) != text.shown || (text.shown.empty() && !bytes.empty()))
         text.shown = bytes_text(bytes);
     text.add_to_hash(bytes);
     return text;
@@ -122,7 +122,7 @@ std::string public_text(const Wording& wording, const Secrets& secrets) {
     std::string text = secrets.hidden_in_command(wording.shown);
     if (!wording.is_full()) return text;
     return fmt::format("{} <over {} bytes {}>", shortened(text, longest_shown),
-                       harness::grouped(longest_shown), checksum_text(wording.shown, wording.hash));
+                       text::grouped(longest_shown), checksum_text(wording.shown, wording.hash));
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 
 /// The log keeps at most this many bytes of each request, and of each reply.
 inline constexpr std::size_t longest_shown = 16'000;
@@ -60,4 +60,4 @@ std::string bytes_text(std::string_view bytes);
 /// Returns what log and story may show: no secrets, and a checksum in place of too long a rest.
 std::string public_text(const Wording& wording, const Secrets& secrets);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real

@@ -20,7 +20,7 @@ void log_line(std::string_view level, std::string_view text) {
     const std::string line =
         fmt::format("{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z {}: {}\n", utc.tm_year + 1900,
                     utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec,
-                    now.tv_nsec / 1'000'000, level, harness::printable(text));
+                    now.tv_nsec / 1'000'000, level, text::printable(text));
     (void)std::fwrite(line.data(), 1, line.size(), stderr);
 }
 

@@ -314,7 +314,7 @@ void Callers::sweep(LocalTime now) {
         }
         refuse(connection, node::error_response(
                                408, fmt::format("the request took too long; send all of it in {}",
-                                                harness::span_text(limits_.request_timeout))));
+                                                text::span_text(limits_.request_timeout))));
         advance(connection);
     }
 }

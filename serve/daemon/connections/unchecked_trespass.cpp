@@ -40,7 +40,7 @@ void log_unchecked_trespass(const node::Node& node, const node::Request& request
             R"(another certificate's lock: "{}" ends {} of "{}", because this server runs )"
             "without --bind-holders; the call came from {}",
             caller.owner(),
-            intent->token ? "the grant of " + harness::printable(intent->name.text())
+            intent->token ? "the grant of " + text::printable(intent->name.text())
                           : fmt::format("session {}", intent->sessions.front().value),
             owner, caller.remote().text()));
     }

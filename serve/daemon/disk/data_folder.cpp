@@ -72,7 +72,7 @@ bool lock_exclusively(const File& file, const std::string& folder, bool may_be_r
 void refuse_if_filled(const File& folder) {
     if (folder.has(identity_name))
         throw Fatal(fmt::format("{0} already has data; to use it, type: lockstepd run --data {0}",
-                                harness::shell_word(folder.path())));
+                                text::shell_word(folder.path())));
 }
 
 }  // namespace
@@ -115,7 +115,7 @@ DataFolder DataFolder::open(const std::string& path) {
     throw Fatal(fmt::format(
         "{0} is no data folder: it has no file `identity`. To start a new cluster, type: lockstepd "
         "init --data {0}. To enter an existing cluster, see: lockstepd join --help",
-        harness::shell_word(path)));
+        text::shell_word(path)));
 }
 
 DataFolder DataFolder::open_empty(const std::string& path) {

@@ -7,7 +7,7 @@
 
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 namespace {
 
 /// Formats a coordinate in tenths of a unit. Nobody can see a smaller difference.
@@ -52,11 +52,11 @@ void Canvas::circle(Place centre, double radius, std::string_view style) {
 
 void Canvas::text(Place at, std::string_view text, std::string_view style) {
     body_ += fmt::format(R"(<text class="{}" x="{}" y="{}">{}</text>)", style, number(at.x),
-                         number(at.y), escaped(text));
+                         number(at.y), text::escaped(text));
 }
 
 void Canvas::open(std::string_view style, std::string_view title) {
-    body_ += fmt::format(R"(<g class="{}"><title>{}</title>)", style, escaped(title));
+    body_ += fmt::format(R"(<g class="{}"><title>{}</title>)", style, text::escaped(title));
 }
 
 void Canvas::close() {
@@ -68,17 +68,17 @@ std::string svg_of(const Canvas& canvas, double width, double height, std::strin
     const std::string size = fmt::format("{} {}", number(width), number(height));
     std::string out = fmt::format(
         R"(<svg xmlns="http://www.w3.org/2000/svg" class="plot" viewBox="0 0 {}" role="img" aria-label="{}")",
-        size, escaped(title));
+        size, text::escaped(title));
     if (alone)
         out += fmt::format(R"( width="{}" height="{}">)"
                            "\n<style>\n{}{}</style>\n",
-                           number(width), number(height), harness::palette(), plot_style());
+                           number(width), number(height), text::palette(), plot_style());
     else
         out += ">";
-    out += fmt::format("<title>{}</title>\n", escaped(title));
+    out += fmt::format("<title>{}</title>\n", text::escaped(title));
     out += fmt::format(R"(<rect class="ground" width="{}" height="{}"/>)", number(width),
                        number(height));
     return out + canvas.body() + "</svg>\n";
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 
 struct Place {
     double x = 0;
@@ -40,4 +40,4 @@ private:
 std::string svg_of(const Canvas& canvas, double width, double height, std::string_view title,
                    bool alone);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -4,7 +4,7 @@
 
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 namespace {
 
 void draw_x(Canvas& canvas, const Frame& frame) {
@@ -99,4 +99,4 @@ void draw_diamond(Canvas& canvas, Place at, std::string_view style) {
     canvas.polygon({{at.x, at.y - r}, {at.x + r, at.y}, {at.x, at.y + r}, {at.x - r, at.y}}, style);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 
 /// The size of all plots except maps. In these units, text has size 14. On a phone, where a plot is
 /// as wide as the screen, this is 10 pixels.
@@ -49,4 +49,4 @@ private:
 
 void draw_diamond(Canvas& canvas, Place at, std::string_view style);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

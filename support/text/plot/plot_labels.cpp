@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 namespace {
 
 constexpr double size = 14;
@@ -202,4 +202,4 @@ void Labels::draw(Canvas& canvas) const {
                 requests_[i].text, "label mid " + requests_[i].style);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 
 struct Box {
     double left = 0;
@@ -75,4 +75,4 @@ private:
     std::vector<Request> requests_;
 };
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 namespace {
 
 /// The ticks within a decade, from the finest choice to the coarsest.
@@ -129,8 +129,8 @@ std::string tick_text(double value) {
         const bool millions = value >= 1e6;
         return fmt::format("{:.4g}{}", value / (millions ? 1e6 : 1e3), millions ? "M" : "k");
     }
-    if (value >= 1'000) return harness::grouped(static_cast<std::uint64_t>(std::llround(value)));
+    if (value >= 1'000) return text::grouped(static_cast<std::uint64_t>(std::llround(value)));
     return fmt::format("{:.4g}", value);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 
 /// Maps values to positions on a logarithmic axis. An axis with zero begins with a band from zero
 /// to `low`. Within the band, the positions are linear.
@@ -53,4 +53,4 @@ struct Extent {
 /// "0.1", "20", "1,000", "20k".
 std::string tick_text(double value);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -1,6 +1,6 @@
 #include "support/text/plot/plot_style.hpp"
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 
 std::string_view plot_style() {
     return R"(.plot { font: 14px system-ui, -apple-system, "Segoe UI", Roboto, sans-serif; }
@@ -46,4 +46,4 @@ std::string_view plot_style() {
 )";
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -2,9 +2,9 @@
 
 #include <string_view>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 
 /// CSS rules for drawings.
 std::string_view plot_style();
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::plot {
 namespace {
 
 bool continues(char c) {
@@ -39,4 +39,4 @@ std::string shortened(std::string_view text, std::size_t characters) {
                        text.substr(starts[starts.size() - tail]));
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::plot

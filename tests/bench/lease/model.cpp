@@ -15,21 +15,21 @@
 using namespace lockstep;
 
 int main(int argc, char** argv) {
-    data::Series log;
+    logs::Series log;
     if (argc > 1) {
-        const auto pauses = data::read_series({argv[1]}, {});
+        const auto pauses = logs::read_series({argv[1]}, {});
         if (!pauses) {
             fmt::print(stderr, "{}: {}\n", argv[1], pauses.error().message);
             return 2;
         }
         log = pauses.value().front();
     }
-    const auto all = lease::all_comparisons(log, 1);
-    for (const lease::Comparison& comparison : all) {
-        fmt::print("{}", lease::comparison_text(comparison));
+    const auto all = advisor::all_comparisons(log, 1);
+    for (const advisor::Comparison& comparison : all) {
+        fmt::print("{}", advisor::comparison_text(comparison));
         if (argc > 2 && !comparison.name.empty())
             std::ofstream(std::string(argv[2]) + "/" + comparison.name + ".svg")
-                << lease::comparison_svg(comparison);
+                << advisor::comparison_svg(comparison);
     }
-    return std::ranges::all_of(all, &lease::Comparison::agrees) ? 0 : 1;
+    return std::ranges::all_of(all, &advisor::Comparison::agrees) ? 0 : 1;
 }

@@ -15,11 +15,12 @@ using lease_program::brief_span;
 using lease_program::Cases;
 
 std::string column_reads_as(const std::string& name, const std::string& separator = ",") {
-    data::ReadOptions options;
+    lockstep::logs::ReadOptions options;
     options.unit = "s";
     const std::string text =
         fmt::format("\"Time\"{0}\"{1}\"\n@{0}3\n@{0}1\n@{0}2\n", separator, name);
-    return meaning::outcome_of(data::read_text("log", meaning::with_times(text), options));
+    return meaning::outcome_of(
+        lockstep::logs::read_text("log", meaning::with_times(text), options));
 }
 
 }  // namespace

@@ -12,21 +12,21 @@
 namespace lockstep::test::expected_losses {
 namespace {
 
+using advisor::SettingResult;
+using advisor::SweepPlan;
 using lease::Setting;
-using lease::SettingResult;
-using lease::SweepPlan;
 
 Setting own_client(Duration lease) {
     return lease::with_times({}, lease, {}, lease / 3);
 }
 
 SettingResult only_result(const SweepPlan& plan) {
-    return lease::sweep(plan).value().results.front();
+    return advisor::sweep(plan).value().results.front();
 }
 
 /// A log of 30 days with these starts and lengths.
-data::Series month_with(const std::vector<std::pair<Duration, Duration>>& stops) {
-    data::Series series;
+lockstep::logs::Series month_with(const std::vector<std::pair<Duration, Duration>>& stops) {
+    lockstep::logs::Series series;
     series.points.reserve(stops.size());
     for (const auto& [at, length] : stops) series.points.push_back({at, length, 0, 1});
     series.timed = true;
@@ -47,10 +47,10 @@ TEST_CASE("lease-expected: each client loses as many leases as the formulas say"
     std::vector<Setting> settings{own_client(seconds(6)), own_client(seconds(45))};
     for (const lease::Preset& preset : lease::presets()) settings.push_back(preset.setting);
     for (const Setting& setting : every_nth_or_all(4, settings))
-        for (const auto source : {&lease::Conditions::pauses, &lease::Conditions::outages,
-                                  &lease::Conditions::partitions}) {
+        for (const auto source : {&advisor::Conditions::pauses, &advisor::Conditions::outages,
+                                  &advisor::Conditions::partitions}) {
             SweepPlan plan = plan_for(setting, 30);
-            lease::Source& stops = plan.world.*source;
+            advisor::Source& stops = plan.world.*source;
             stops.per_day = 40;
             stops.shortest = setting.lease / 4;
             stops.longest = setting.lease;
@@ -71,16 +71,16 @@ TEST_CASE("lease-expected: takeovers, refused writes and double belief are as si
     settings.reserve(1 + lease::presets().size());
     for (const lease::Preset& preset : lease::presets()) settings.push_back(preset.setting);
     for (const Setting& setting : settings)
-        for (const auto source : {&lease::Conditions::pauses, &lease::Conditions::outages,
-                                  &lease::Conditions::partitions}) {
+        for (const auto source : {&advisor::Conditions::pauses, &advisor::Conditions::outages,
+                                  &advisor::Conditions::partitions}) {
             SweepPlan plan = plan_for(setting, 7);
-            lease::Source& stops = plan.world.*source;
+            advisor::Source& stops = plan.world.*source;
             stops.per_day = 30;
             stops.shortest = setting.lease / 2;
             stops.longest = setting.lease * 8;
             const SettingResult result = only_result(plan);
             CAPTURE(setting.name, plan.world.pauses.per_day, plan.world.outages.per_day);
-            const auto per_loss = [&result](const lease::Figure& figure) {
+            const auto per_loss = [&result](const advisor::Figure& figure) {
                 return figure.value / result.figures.losses.value;
             };
             // After an outage, only few losses have such effects, so their count varies more.
@@ -89,10 +89,10 @@ TEST_CASE("lease-expected: takeovers, refused writes and double belief are as si
                     .epsilon(plan.world.outages.happens() ? 0.4 : 0.2)
                     .margin(0.2);
             };
-            const lease::RawResult raw =
-                lease::simulate(setting, plan.world, plan.seed, plan.span, seconds(3'600));
+            const advisor::RawResult raw =
+                advisor::simulate(setting, plan.world, plan.seed, plan.span, seconds(3'600));
             double belief_s = 0;
-            for (const lease::Loss& loss : raw.losses)
+            for (const advisor::Loss& loss : raw.losses)
                 belief_s += lease::in_seconds(loss.double_belief);
             CHECK(per_loss(result.figures.taken_over) ==
                   counted(static_cast<double>(result.counts.taken_over)));
@@ -170,9 +170,9 @@ TEST_CASE("lease-expected: each stall of the disk is one outage, whatever the lo
     CHECK(result.counts.losses == 10);
     CHECK(result.figures.losses.value == Approx(10));
     CHECK(result.figures.crash_mean.value == Approx(12.6).margin(0.2));
-    CHECK(result.causes.at(0).kind == lease::Harm::Kind::DiskStall);
+    CHECK(result.causes.at(0).kind == advisor::Harm::Kind::DiskStall);
 
-    data::Series& histogram = plan.world.disk.series;
+    lockstep::logs::Series& histogram = plan.world.disk.series;
     histogram.points.clear();
     histogram.timed = false;
     histogram.buckets = {{{}, milliseconds(4), 1'000'000},

@@ -9,15 +9,15 @@
 namespace lockstep::test::fast_forward {
 namespace {
 
-lease::Source assumed(double per_day, Duration shortest, Duration longest) {
+advisor::Source assumed(double per_day, Duration shortest, Duration longest) {
     return {{}, per_day, shortest, longest, false, ""};
 }
 
 /// Has many short pauses, some of which overlap, and a few that cost the lease by chance.
-lease::Conditions busy_world(std::uint64_t seed) {
-    lease::Conditions world;
+advisor::Conditions busy_world(std::uint64_t seed) {
+    advisor::Conditions world;
     Prng prng(seed);
-    data::Series& pauses = world.pauses.series;
+    lockstep::logs::Series& pauses = world.pauses.series;
     pauses.timed = true;
     for (int i = 0; i < 2'000; ++i) {
         const Duration longest = milliseconds(i % 100 == 0 ? 16'000 : i % 5 == 0 ? 3'000 : 200);
@@ -32,28 +32,28 @@ lease::Conditions busy_world(std::uint64_t seed) {
 }
 
 struct Outcome {
-    lease::RawResult raw;
+    advisor::RawResult raw;
     std::vector<std::int64_t> facts;  ///< of each bin, loss and takeover
     double renewals = 0;
     double without_holder = 0;
     double takeover = 0;  ///< the mean
 };
 
-Outcome outcome_of(const lease::Setting& setting, const lease::Conditions& world, int hours,
+Outcome outcome_of(const lease::Setting& setting, const advisor::Conditions& world, int hours,
                    bool fast) {
-    lease::Model model(setting, world, 1, seconds(3'600));
+    advisor::Model model(setting, world, 1, seconds(3'600));
     if (fast) model.use_fast_forward();
     for (int i = 0; i < hours; ++i) model.run_bin();
     Outcome made{model.take(), {}};
-    for (const lease::Bin& bin : made.raw.bins) {
+    for (const advisor::Bin& bin : made.raw.bins) {
         made.facts.push_back(static_cast<std::int64_t>(bin.counts.renewals));
         made.renewals += static_cast<double>(bin.counts.renewals);
         made.without_holder += static_cast<double>(bin.without_holder.ns);
     }
-    for (const lease::Loss& loss : made.raw.losses)
+    for (const advisor::Loss& loss : made.raw.losses)
         made.facts.insert(made.facts.end(), {loss.at.ns, loss.length.ns, loss.double_belief.ns});
-    for (const lease::Takeover& one : made.raw.releases) made.facts.push_back(one.takes.ns);
-    for (const lease::Takeover& one : made.raw.crashes) {
+    for (const advisor::Takeover& one : made.raw.releases) made.facts.push_back(one.takes.ns);
+    for (const advisor::Takeover& one : made.raw.crashes) {
         made.facts.push_back(one.takes.ns);
         made.takeover +=
             static_cast<double>(one.takes.ns) / static_cast<double>(made.raw.crashes.size());
@@ -81,7 +81,7 @@ TEST_CASE("fast-forward: without jitter, each loss and takeover is the same to t
 }
 
 TEST_CASE("fast-forward: with jitter and drift, the figures agree, in a quarter of the steps") {
-    lease::Conditions world = busy_world(1);
+    advisor::Conditions world = busy_world(1);
     world.drift = {50'000};
     // A quarter of the hours halves the error of a count, and doubles that of a ratio.
     const int hours = few_or_all(120, 480);
@@ -95,7 +95,7 @@ TEST_CASE("fast-forward: with jitter and drift, the figures agree, in a quarter 
 }
 
 TEST_CASE("fast-forward: slow answers are always simulated") {
-    lease::Conditions world;
+    advisor::Conditions world;
     world.round_trip = assumed(0, milliseconds(1), seconds(1));
     CHECK(outcome_of({}, world, 2, true).raw.digest == outcome_of({}, world, 2, false).raw.digest);
 }

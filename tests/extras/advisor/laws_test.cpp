@@ -45,13 +45,13 @@ const Json& best_of(const Advice& advice) {
     return advice.report.at("settings").at(advice.report.at("chosen").get<std::size_t>());
 }
 
-lease::Sweep sweep_of(const Advice& advice) {
+advisor::Sweep sweep_of(const Advice& advice) {
     std::string command;
-    return lease::read_sweep("report", advice.report.dump(), command).value();
+    return advisor::read_sweep("report", advice.report.dump(), command).value();
 }
 
-lease::SettingResult advised_result(const Advice& advice) {
-    const lease::Sweep sweep = sweep_of(advice);
+advisor::SettingResult advised_result(const Advice& advice) {
+    const advisor::Sweep sweep = sweep_of(advice);
     return advice.keeps() && sweep.now ? *sweep.now : sweep.results.at(advice.report.at("chosen"));
 }
 
@@ -60,7 +60,7 @@ double most_often_s(const Question& question) {
 }
 
 /// A setting that the other laws rule out does not count against the first.
-bool leaves_room(const lease::Candidate& one, const Question& question,
+bool leaves_room(const advisor::Candidate& one, const Question& question,
                  const plain_grid::Grid& grid) {
     const bool knows_elections =
         std::ranges::count(question.stops, "failovers", &Stops::option) > 0;
@@ -86,12 +86,12 @@ void check_gives_up_only_if_it_must(const Advice& advice, const Question& questi
         return want.metric->name.starts_with("crash");
     };
     if (std::ranges::none_of(grid.wants(), limits_takeover)) return;
-    const lease::SettingResult advised = advised_result(advice);
-    const auto plain_cost = [&grid](lease::Candidate one) {
+    const advisor::SettingResult advised = advised_result(advice);
+    const auto plain_cost = [&grid](advisor::Candidate one) {
         one.losses = one.result->expected->losses;
         return grid.cost(one);
     };
-    const lease::Candidate given = lease::candidate_of(advised, grid.inputs(), true);
+    const advisor::Candidate given = advisor::candidate_of(advised, grid.inputs(), true);
     const bool needs_room = std::ranges::any_of(grid.wants(), [&given](const lease::Want& want) {
         return want.metric->name == "losses" && given.losses_with_margin > want.at_most;
     });
@@ -100,7 +100,7 @@ void check_gives_up_only_if_it_must(const Advice& advice, const Question& questi
         // A setting may miss a stop by so little that it nearly always survives it.
         if (advised.expected && advised.expected->losses < stops.a_month / 100) continue;
         RC_TAG("gives up on a stop");
-        const auto is_far_better = [&](const lease::Candidate& one) {
+        const auto is_far_better = [&](const advisor::Candidate& one) {
             const double survived_s =
                 stops.option == "pauses" ? one.pause_survived : one.outage_survived;
             return survived_s >= 1.03 * stops.longest_s &&
@@ -150,7 +150,7 @@ bool fits_its_deadline_better(const lease::Setting& setting, double renewal_s) {
     const lease::Setting as_advised = lease::with_times(setting, setting.lease, setting.deadline,
                                                         plain_grid::length_of(renewal_s));
     return lease::can_set_renewal(setting) && setting.renew_every > as_advised.renew_every &&
-           lease::outage_borne(setting) > lease::outage_borne(as_advised);
+           advisor::outage_borne(setting) > advisor::outage_borne(as_advised);
 }
 
 void check_search(const Cases& cases, const Question& question) {
@@ -160,8 +160,8 @@ void check_search(const Cases& cases, const Question& question) {
     if (!advises(advice)) {
         RC_TAG("no setting");
         RC_ASSERT(advice.says("No setting meets all targets. The closest is "));
-        RC_ASSERT(grid.find(most_often_s(question), [](const lease::Candidate&) { return true; }) ==
-                  "");
+        RC_ASSERT(grid.find(most_often_s(question),
+                            [](const advisor::Candidate&) { return true; }) == "");
         return;
     }
     const Json& report = advice.report;
@@ -169,12 +169,12 @@ void check_search(const Cases& cases, const Question& question) {
                             ? report.at("now_choice_cost_s")
                             : report.at("choice_cost_s").at(report.at("chosen").get<std::size_t>());
     const auto is_cheaper = [&](double share) {
-        return [&, share](const lease::Candidate& one) {
+        return [&, share](const advisor::Candidate& one) {
             return grid.cost(one) < share * cost && leaves_room(one, question, grid);
         };
     };
     const double renewal_s = time_of(advice.advised(), "renew_s");
-    const auto is_missed = [&](const lease::Candidate& one) {
+    const auto is_missed = [&](const advisor::Candidate& one) {
         return is_cheaper(0.9)(one) && !fits_its_deadline_better(one.result->setting, renewal_s);
     };
     RC_ASSERT(grid.find(renewal_s, is_missed) == "");
@@ -291,7 +291,7 @@ TEST_CASE("lease-laws: there is a margin") {
                 RC_TAG("a target forbids the margin");
                 RC_ASSERT(advice.says("It has little margin") || advice.says("It gives up on "));
                 if (advice.says("It gives up on ")) continue;
-                const auto has_margin = [&stated](const lease::Candidate& one) {
+                const auto has_margin = [&stated](const advisor::Candidate& one) {
                     return (stated.option == "pauses" ? one.pause_survived : one.outage_survived) >=
                            1.25 * stated.longest_s;
                 };

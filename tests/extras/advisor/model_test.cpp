@@ -8,11 +8,11 @@
 namespace lockstep::test {
 namespace {
 
-using lease::Conditions;
-using lease::Counts;
-using lease::RawResult;
+using advisor::Conditions;
+using advisor::Counts;
+using advisor::RawResult;
+using advisor::Source;
 using lease::Setting;
-using lease::Source;
 
 /// Once, an hour and a half after the start of the observation, or some time in two days.
 Source once(Duration length) {
@@ -31,12 +31,12 @@ Setting of(Duration lease) {
 }
 
 RawResult two_days(const Setting& setting, const Conditions& world, std::uint64_t seed = 1) {
-    return lease::simulate(setting, world, seed, seconds(2 * 86'400), seconds(3'600));
+    return advisor::simulate(setting, world, seed, seconds(2 * 86'400), seconds(3'600));
 }
 
 Counts counts(const RawResult& raw) {
     Counts sum;
-    for (const lease::Bin& bin : raw.bins) {
+    for (const advisor::Bin& bin : raw.bins) {
         sum.losses += bin.counts.losses;
         sum.stood_down += bin.counts.stood_down;
         sum.taken_over += bin.counts.taken_over;
@@ -50,13 +50,13 @@ Counts counts(const RawResult& raw) {
 
 double without_holder(const RawResult& raw) {
     Duration sum{};
-    for (const lease::Bin& bin : raw.bins) sum += bin.without_holder;
+    for (const advisor::Bin& bin : raw.bins) sum += bin.without_holder;
     return static_cast<double>(sum.ns) / 1e9;
 }
 
 double double_belief(const RawResult& raw) {
     Duration sum{};
-    for (const lease::Bin& bin : raw.bins) sum += bin.double_belief;
+    for (const advisor::Bin& bin : raw.bins) sum += bin.double_belief;
     return static_cast<double>(sum.ns) / 1e9;
 }
 
@@ -68,7 +68,7 @@ TEST_CASE("lease: outages that keep restarting the lease stall the takeover, in 
     Conditions world;
     world.outages.per_day = 86'400;
     world.outages.shortest = world.outages.longest = milliseconds(10);
-    const RawResult raw = lease::simulate(setting, world, 1, seconds(3'600), seconds(3'600));
+    const RawResult raw = advisor::simulate(setting, world, 1, seconds(3'600), seconds(3'600));
     CHECK(raw.steps < 20'000);
     REQUIRE(!raw.crashes.empty());
     CHECK(raw.crashes.front().takes >= seconds(3'000));
@@ -95,7 +95,7 @@ TEST_CASE("lease: a stop beyond the lease costs it, and the write that was under
     CHECK(sum.taken_over == 1);
     CHECK(sum.refused_writes == 1);
     REQUIRE(raw.losses.size() == 1);
-    CHECK(raw.losses[0].kind == lease::Harm::Kind::Pause);
+    CHECK(raw.losses[0].kind == advisor::Harm::Kind::Pause);
     CHECK(raw.losses[0].length == seconds(20));
     // From 10 to 15 s after the start of the stop another has the lock.
     CHECK(double_belief(raw) > 4.9);
@@ -175,7 +175,7 @@ TEST_CASE("lease: who is cut off stands down before another takes over") {
     CHECK(counts(raw).taken_over == 1);
     CHECK(double_belief(raw) == 0);
     REQUIRE(raw.losses.size() == 1);
-    CHECK(raw.losses[0].kind == lease::Harm::Kind::Partition);
+    CHECK(raw.losses[0].kind == advisor::Harm::Kind::Partition);
 }
 
 TEST_CASE("lease: a deadline beyond the lease lets two believe, and write") {
@@ -274,7 +274,7 @@ TEST_CASE("lease: round trips beyond the deadline cost the lease, and are named 
     world.round_trip.longest = seconds(3);
     const RawResult raw = two_days(of(seconds(3)), world);
     REQUIRE(counts(raw).losses > 10);
-    CHECK(raw.losses[0].kind == lease::Harm::Kind::RoundTrip);
+    CHECK(raw.losses[0].kind == advisor::Harm::Kind::RoundTrip);
     CHECK(counts(two_days(of(seconds(30)), world)).losses == 0);
 }
 

@@ -7,9 +7,9 @@
 namespace lockstep::test {
 namespace {
 
-using lease::Occurrence;
-using lease::Occurrences;
-using lease::Source;
+using advisor::Occurrence;
+using advisor::Occurrences;
+using advisor::Source;
 
 std::vector<Occurrence> first(const Source& source, std::size_t n, std::uint64_t seed = 1) {
     Occurrences occurrences(source, seed);
@@ -155,7 +155,7 @@ TEST_CASE("lease-data: buckets give lengths within them, rates those that were s
 
 TEST_CASE("lease-data: lengths at a time are those of the trace, or drawn") {
     const Source source = trace();
-    const lease::Lengths lengths(source, 1, "rtt");
+    const advisor::Lengths lengths(source, 1, "rtt");
     std::size_t longest = 0;
     for (std::int64_t s = 0; s < 100'000; ++s) {
         const Duration length = lengths.at(sim::SimTime{} + seconds(s));
@@ -166,10 +166,10 @@ TEST_CASE("lease-data: lengths at a time are those of the trace, or drawn") {
     Source said;
     said.shortest = milliseconds(1);
     said.longest = milliseconds(2);
-    const lease::Lengths drawn(said, 1, "rtt");
+    const advisor::Lengths drawn(said, 1, "rtt");
     CHECK(drawn.at(sim::SimTime{}) == drawn.at(sim::SimTime{} + milliseconds(500)));
     CHECK(drawn.at(sim::SimTime{}) != drawn.at(sim::SimTime{} + seconds(1)));
-    CHECK(drawn.at(sim::SimTime{}) != lease::Lengths(said, 1, "disk").at(sim::SimTime{}));
+    CHECK(drawn.at(sim::SimTime{}) != advisor::Lengths(said, 1, "disk").at(sim::SimTime{}));
 }
 
 }  // namespace lockstep::test

@@ -13,11 +13,11 @@
 namespace lockstep::test {
 namespace {
 
-using lease::Conclusions;
-using lease::Figure;
+using advisor::Conclusions;
+using advisor::Figure;
+using advisor::SettingResult;
+using advisor::Sweep;
 using lease::Plot;
-using lease::SettingResult;
-using lease::Sweep;
 
 constexpr double endless = std::numeric_limits<double>::infinity();
 
@@ -51,11 +51,11 @@ Sweep swept_leases() {
         sweep.results.push_back(priced(lease_s, losses, static_cast<double>(lease_s)));
     sweep.results[1].figures.losses.data.high = endless;
     sweep.results[2].harms.push_back(
-        {lease::Harm::Kind::Pause, odd_file + ":812, 2026-03-01 12:00:00Z", seconds(17), 40, 31});
+        {advisor::Harm::Kind::Pause, odd_file + ":812, 2026-03-01 12:00:00Z", seconds(17), 40, 31});
     sweep.marked.push_back(priced(60, 0.5, 59));
     sweep.marked.back().setting.name = "etcd";
     sweep.now = priced(15, 20, 15);
-    lease::Input pauses;
+    advisor::Input pauses;
     pauses.name = "pauses";
     pauses.said = odd_file;
     pauses.about = "31 in 48 h";
@@ -87,7 +87,7 @@ Sweep swept_pairs() {
 Conclusions told_about(const Sweep& sweep, const std::vector<std::string>& wants) {
     Conclusions conclusions;
     for (const auto& text : wants) conclusions.wants.push_back(lease::parse_want(text).value());
-    conclusions.answer = lease::answer(sweep, conclusions.wants, {4, 0});
+    conclusions.answer = advisor::answer(sweep, conclusions.wants, {4, 0});
     conclusions.command = "lockstep lease --pauses '" + odd_file + "' --seed 1";
     for (const auto& text : wants) conclusions.asked += " --want '" + text + "'";
     return conclusions;
@@ -146,20 +146,20 @@ std::string words(const std::string& page) {
 }
 
 std::string plot_of(const Sweep& sweep, const Conclusions& conclusions, const std::string& name) {
-    for (const Plot& plot : lease::plots(sweep, conclusions))
+    for (const Plot& plot : advisor::plots(sweep, conclusions))
         if (plot.name == name) return plot.svg;
     return "";
 }
 
 /// About where the texts of a drawing are, which are centred.
-std::vector<lease::Box> boxes_of(const std::string& svg) {
-    std::vector<lease::Box> boxes;
+std::vector<plot::Box> boxes_of(const std::string& svg) {
+    std::vector<plot::Box> boxes;
     for (std::size_t at = svg.find("<text"); at != svg.npos; at = svg.find("<text", at + 1)) {
         const double x = std::stod(svg.substr(svg.find(" x=\"", at) + 4));
         const double y = std::stod(svg.substr(svg.find(" y=\"", at) + 4));
         const std::size_t begin = svg.find('>', at) + 1;
         const double half =
-            lease::text_width(svg.substr(begin, svg.find('<', begin) - begin), 14) / 2;
+            plot::text_width(svg.substr(begin, svg.find('<', begin) - begin), 14) / 2;
         boxes.push_back({x - half, y - 12, x + half, y + 4});
     }
     return boxes;
@@ -178,26 +178,26 @@ TEST_CASE("lease-page: it and its plots are well-formed, whatever was swept and 
         for (const auto& wants : std::vector<std::vector<std::string>>{
                  {}, {"losses < 100/month"}, {"losses < 1/year", "crash takeover p99 < 2s"}}) {
             const Conclusions conclusions = told_about(sweep, wants);
-            CHECK(malformed(lease::sweep_page(sweep, conclusions)) == "");
-            for (const Plot& plot : lease::plots(sweep, conclusions))
+            CHECK(malformed(advisor::sweep_page(sweep, conclusions)) == "");
+            for (const Plot& plot : advisor::plots(sweep, conclusions))
                 CHECK(malformed(plot.svg) == "");
         }
 }
 
 TEST_CASE("lease-page: names of files are text, and the command is there to be pasted") {
     const Sweep sweep = swept_leases();
-    const std::string page = lease::sweep_page(sweep, told_about(sweep, {"losses < 10/month"}));
+    const std::string page = advisor::sweep_page(sweep, told_about(sweep, {"losses < 10/month"}));
     CHECK_FALSE(shows(page, "<b>"));
     CHECK(shows(page, "logs/&lt;b&gt;&amp;&quot;gc&quot;.log:812, 2026-03-01"));
     CHECK(shows(page,
                 "<pre>lockstep lease --pauses 'logs/&lt;b&gt;&amp;&quot;gc&quot;.log' --seed 1 "
                 "--want 'losses &lt; 10/month'</pre>"));
-    CHECK(lease::escaped("a\x1b\xff<") == "a\\x1b\\xff&lt;");
+    CHECK(text::escaped("a\x1b\xff<") == "a\\x1b\\xff&lt;");
 }
 
 TEST_CASE("lease-page: a row for each setting, default and today's, in both tables") {
     const Sweep sweep = swept_leases();
-    const std::string page = lease::sweep_page(sweep, told_about(sweep, {"losses < 10/month"}));
+    const std::string page = advisor::sweep_page(sweep, told_about(sweep, {"losses < 10/month"}));
     for (const char* lease : {"5", "11", "17", "31", "61", "60", "15"})
         CHECK(times(page, std::string("<span class=\"key\">") + lease + "</span>") == 2);
     CHECK(times(page, "<span class=\"role\">etcd</span>") == 2);
@@ -210,10 +210,10 @@ TEST_CASE("lease-page: what has no end is an arrow, and no number is infinite or
     Sweep sweep = swept_leases();
     const Conclusions conclusions = told_about(sweep, {"losses < 10/month"});
     CHECK(times(plot_of(sweep, conclusions, "losses"), "class=\"arrow\"") == 1);
-    const std::string text = words(lease::sweep_page(sweep, conclusions));
+    const std::string text = words(advisor::sweep_page(sweep, conclusions));
     for (const char* wrong : {"inf ", "inf,", "inf)", "nan", "-inf", "1e+"})
         CHECK_FALSE(shows(text, wrong));
-    for (const Plot& plot : lease::plots(sweep, conclusions))
+    for (const Plot& plot : advisor::plots(sweep, conclusions))
         for (const char* wrong : {"\"inf", "\"-inf", "nan", " inf", "922337"})
             CHECK_FALSE(shows(plot.svg, wrong));
     sweep.results[1].figures.losses.data.high = 40;
@@ -224,7 +224,7 @@ TEST_CASE("lease-page: a default that is swept itself is there once") {
     Sweep sweep = swept_leases();
     sweep.results[4].setting = sweep.marked[0].setting;
     const Conclusions conclusions = told_about(sweep, {"losses < 10/month"});
-    CHECK(times(lease::sweep_page(sweep, conclusions), "<span class=\"role\">etcd</span>") == 2);
+    CHECK(times(advisor::sweep_page(sweep, conclusions), "<span class=\"role\">etcd</span>") == 2);
     CHECK(times(plot_of(sweep, conclusions, "defaults"), ">etcd<") == 0);
     sweep.results[4].setting.lease = seconds(61);
     sweep.results[4].setting.name = "";
@@ -249,10 +249,10 @@ TEST_CASE("lease-page: maps are for two parameters, and nothing is drawn against
     one.marked.clear();
     one.now.reset();
     std::vector<std::string> names;
-    for (const Plot& plot : lease::plots(one, told_about(one, {}))) names.push_back(plot.name);
+    for (const Plot& plot : advisor::plots(one, told_about(one, {}))) names.push_back(plot.name);
     CHECK(names == std::vector<std::string>{"stops"});
     one.inputs[0].measured = false;
-    CHECK(lease::plots(one, told_about(one, {})).empty());
+    CHECK(advisor::plots(one, told_about(one, {})).empty());
 }
 
 TEST_CASE("lease-page: marks, bounds and the choice are named in the plots") {
@@ -268,19 +268,19 @@ TEST_CASE("lease-page: marks, bounds and the choice are named in the plots") {
     CHECK(shows(plot_of(sweep, conclusions, "stops"), ":812<"));
     // Nothing is recommended if the model contradicts what was counted.
     Conclusions against = conclusions;
-    against.observed = lease::Observed{1, seconds(90 * 86'400)};
-    against.checked = lease::Checked{60, 50, 70, false};
+    against.observed = advisor::Observed{1, seconds(90 * 86'400)};
+    against.checked = advisor::Checked{60, 50, 70, false};
     CHECK_FALSE(shows(plot_of(sweep, against, "losses"), ">chosen<"));
-    CHECK_FALSE(shows(lease::sweep_page(sweep, against), "<tr class=\"chosen\">"));
+    CHECK_FALSE(shows(advisor::sweep_page(sweep, against), "<tr class=\"chosen\">"));
 }
 
 TEST_CASE("lease-page: wants are answered in words") {
     const Sweep sweep = swept_leases();
     const std::string yes =
-        words(lease::sweep_page(sweep, told_about(sweep, {"losses < 10/month"})));
+        words(advisor::sweep_page(sweep, told_about(sweep, {"losses < 10/month"})));
     CHECK(shows(yes, "yes, 3.00 a month, at most 6.00 a month"));
     const std::string no =
-        words(lease::sweep_page(sweep, told_about(sweep, {"crash takeover p99 < 2s"})));
+        words(advisor::sweep_page(sweep, told_about(sweep, {"crash takeover p99 < 2s"})));
     CHECK(shows(no, "No setting meets all targets among those that were simulated."));
     CHECK(shows(no, "no, 5 s"));
 }
@@ -288,17 +288,17 @@ TEST_CASE("lease-page: wants are answered in words") {
 TEST_CASE("lease-page: the same sweep makes the same bytes, and budgets that cut it are told") {
     Sweep sweep = swept_pairs();
     const Conclusions conclusions = told_about(sweep, {"losses < 100/month"});
-    const std::string page = lease::sweep_page(sweep, conclusions);
+    const std::string page = advisor::sweep_page(sweep, conclusions);
     CHECK(page ==
-          lease::sweep_page(swept_pairs(), told_about(swept_pairs(), {"losses < 100/month"})));
+          advisor::sweep_page(swept_pairs(), told_about(swept_pairs(), {"losses < 100/month"})));
     CHECK_FALSE(shows(page, "--budget ended the simulation"));
     sweep.whole = false;
-    CHECK(shows(lease::sweep_page(sweep, conclusions), "--budget ended the simulation"));
+    CHECK(shows(advisor::sweep_page(sweep, conclusions), "--budget ended the simulation"));
 }
 
 TEST_CASE(
     "lease-page: an axis puts zero apart, equal ratios at equal lengths, and ends nowhere else") {
-    const auto scale = lease::Scale::with_zero(1, 100, 300, 0, 20);
+    const auto scale = plot::Scale::with_zero(1, 100, 300, 0, 20);
     CHECK(scale.at(0) == Approx(300));
     CHECK(scale.at(0.5) == Approx(290));
     CHECK(scale.at(1) == Approx(280));
@@ -306,14 +306,14 @@ TEST_CASE(
     CHECK(scale.at(1e9) == Approx(0));
     CHECK(scale.at(endless) == Approx(0));
     CHECK(scale.ticks(3) == std::vector<double>{0, 1, 10, 100});
-    CHECK(lease::Scale::of(14, 62, 0, 100).ticks(6) == std::vector<double>{15, 20, 30, 40, 50});
+    CHECK(plot::Scale::of(14, 62, 0, 100).ticks(6) == std::vector<double>{15, 20, 30, 40, 50});
 }
 
 TEST_CASE("lease-page: labels of marks at one place lie apart and within the area") {
-    lease::Labels labels({0, 0, 200, 200});
+    plot::Labels labels({0, 0, 200, 200});
     for (const char* text : {"one label", "two labels", "three", "four", "five", "six", "seven"})
         labels.beside({195, 100}, 8, text, "x");
-    lease::Canvas canvas;
+    plot::Canvas canvas;
     labels.draw(canvas);
     const auto boxes = boxes_of(canvas.body());
     REQUIRE(boxes.size() == 7);
@@ -332,10 +332,9 @@ TEST_CASE("lease-page: labels of marks at one place lie apart and within the are
 }
 
 TEST_CASE("lease-page: long names lose their middle, not half a character") {
-    CHECK(lease::shortened("gc.log:812", 10) == "gc.log:812");
-    CHECK(lease::shortened("abcdefghijkl", 7) == "abc\u2026jkl");
-    CHECK(lease::shortened("\u00e4\u00e4\u00e4\u00e4\u00e4\u00e4", 4) ==
-          "\u00e4\u2026\u00e4\u00e4");
+    CHECK(plot::shortened("gc.log:812", 10) == "gc.log:812");
+    CHECK(plot::shortened("abcdefghijkl", 7) == "abc\u2026jkl");
+    CHECK(plot::shortened("\u00e4\u00e4\u00e4\u00e4\u00e4\u00e4", 4) == "\u00e4\u2026\u00e4\u00e4");
 }
 
 }  // namespace lockstep::test

@@ -52,7 +52,7 @@ public:
             wants_.push_back(lease::parse_want(want).value());
         plan_.span = seconds(std::int64_t{8} * 86'400);
         plan_.searched = true;  // only for speed
-        inputs_ = lease::sweep_without_results(plan_).value();
+        inputs_ = advisor::sweep_without_results(plan_).value();
         inputs_.searched = false;
         prices_ = {question.crashes_a_month.value_or(30.0 / 7),
                    question.loss_cost_s.value_or(lease::limits_losses(wants_) ? 0 : 600),
@@ -60,34 +60,34 @@ public:
     }
 
     /// Leaves out settings with less time for a reply than today's has.
-    Grid& keeping_room_of(const std::optional<lease::SettingResult>& today) {
+    Grid& keeping_room_of(const std::optional<advisor::SettingResult>& today) {
         if (today && base_.system == "kubernetes")
             least_room_s_ = std::max(least_room_s_, room_s(today->setting));
         return *this;
     }
 
-    const lease::Sweep& inputs() const { return inputs_; }
+    const advisor::Sweep& inputs() const { return inputs_; }
     const std::vector<lease::Want>& wants() const { return wants_; }
-    double cost(const lease::Candidate& one) const { return lease::choice_cost(one, prices_); }
+    double cost(const advisor::Candidate& one) const { return advisor::choice_cost(one, prices_); }
 
-    lease::SettingResult simulated(const lease::Setting& setting) const {
-        lease::SweepPlan plan = plan_;
+    advisor::SettingResult simulated(const lease::Setting& setting) const {
+        advisor::SweepPlan plan = plan_;
         plan.settings = {setting};
-        return lease::sweep(plan).value().results.front();
+        return advisor::sweep(plan).value().results.front();
     }
 
     /// Returns a valid setting that renews no more often, and no more rarely than usual, pleases
     /// `is_wanted` and meets all targets, or an empty text.
     std::string find(double renewal_s,
-                     const std::function<bool(const lease::Candidate&)>& is_wanted) const {
-        const lease::Expectation expectation(plan_.world, base_.retry_every);
+                     const std::function<bool(const advisor::Candidate&)>& is_wanted) const {
+        const advisor::Expectation expectation(plan_.world, base_.retry_every);
         std::vector<std::pair<double, lease::Setting>> hopeful;
         for (const lease::Setting& setting : settings(renewal_s)) {
-            lease::SettingResult result;
+            advisor::SettingResult result;
             result.setting = setting;
             result.expected = expectation.of(setting);
-            result.figures.outage_borne = lease::outage_borne(setting);
-            const lease::Candidate one = lease::candidate_of(result, inputs_, true);
+            result.figures.outage_borne = advisor::outage_borne(setting);
+            const advisor::Candidate one = advisor::candidate_of(result, inputs_, true);
             if (may_meet_targets(one) && is_wanted(one))
                 hopeful.emplace_back(one.crash_wait + lease::in_seconds(setting.renew_every),
                                      setting);
@@ -97,10 +97,10 @@ public:
         std::ranges::stable_sort(hopeful, {}, [](const auto& one) { return one.first; });
         hopeful.resize(std::min(hopeful.size(), most_simulated));
         for (const auto& [slow_takeover, setting] : hopeful) {
-            const lease::SettingResult result = simulated(setting);
+            const advisor::SettingResult result = simulated(setting);
             if (clearly_meets_targets(result) &&
-                is_wanted(lease::candidate_of(result, inputs_, true)))
-                return lease::setting_text(setting);
+                is_wanted(advisor::candidate_of(result, inputs_, true)))
+                return advisor::setting_text(setting);
         }
         return "";
     }
@@ -113,15 +113,16 @@ private:
     }
 
     void add(const Stops& stops) {
-        lease::Conditions& world = plan_.world;
-        lease::Source& source = stops.option == "pauses"       ? world.pauses
-                                : stops.option == "outages"    ? world.outages
-                                : stops.option == "partitions" ? world.partitions
-                                                               : world.failovers;
+        advisor::Conditions& world = plan_.world;
+        advisor::Source& source = stops.option == "pauses"       ? world.pauses
+                                  : stops.option == "outages"    ? world.outages
+                                  : stops.option == "partitions" ? world.partitions
+                                                                 : world.failovers;
         if (stops.log_days > 0)
-            source.series = data::read_text(stops.file(), stops.log(), {}).value().front();
+            source.series =
+                lockstep::logs::read_text(stops.file(), stops.log(), {}).value().front();
         else
-            source = lease::parse_rate("", stops.rate(), {}).value();
+            source = advisor::parse_rate("", stops.rate(), {}).value();
         source.said = stops.log_days > 0 ? stops.file() : stops.rate();
     }
 
@@ -171,7 +172,7 @@ private:
         return all;
     }
 
-    bool may_meet_targets(const lease::Candidate& one) const {
+    bool may_meet_targets(const advisor::Candidate& one) const {
         return std::ranges::all_of(wants_, [&one](const lease::Want& want) {
             if (want.at_least > 0) return one.outage_survived > want.at_least;
             return (want.metric->unit == "s" ? one.crash_wait : one.result->expected->losses) <=
@@ -179,19 +180,19 @@ private:
         });
     }
 
-    bool clearly_meets_targets(const lease::SettingResult& result) const {
+    bool clearly_meets_targets(const advisor::SettingResult& result) const {
         std::vector<lease::Want> strict = wants_;
         for (lease::Want& want : strict)
             if (want.metric->unit == "s") want.at_most *= drawn_question::clear_share_of_limit;
-        return lease::qualifies(result, inputs_, strict);
+        return advisor::qualifies(result, inputs_, strict);
     }
 
     lease::Setting base_;
     double least_room_s_ = 0;
-    lease::SweepPlan plan_;
-    lease::Sweep inputs_;
+    advisor::SweepPlan plan_;
+    advisor::Sweep inputs_;
     std::vector<lease::Want> wants_;
-    lease::Prices prices_;
+    advisor::Prices prices_;
 };
 
 }  // namespace lockstep::test::plain_grid

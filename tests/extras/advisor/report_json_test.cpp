@@ -9,8 +9,8 @@
 namespace lockstep::test {
 namespace {
 
-lease::SweepPlan plan_of_files() {
-    lease::SweepPlan plan;
+advisor::SweepPlan plan_of_files() {
+    advisor::SweepPlan plan;
     for (const std::int64_t s : {5, 15, 30}) {
         lease::Setting setting;
         setting.lease = seconds(s);
@@ -29,24 +29,24 @@ lease::SweepPlan plan_of_files() {
     return plan;
 }
 
-std::string json_of(const lease::Sweep& sweep) {
-    lease::Conclusions conclusions;
+std::string json_of(const advisor::Sweep& sweep) {
+    advisor::Conclusions conclusions;
     conclusions.command = "lockstep lease --seed 1";
     if (sweep.shards == 1)
-        conclusions.answer = lease::answer(sweep, {}, {sweep.crashes_a_month, 0});
-    return lease::sweep_json(sweep, conclusions);
+        conclusions.answer = advisor::answer(sweep, {}, {sweep.crashes_a_month, 0});
+    return advisor::sweep_json(sweep, conclusions);
 }
 
-lease::Sweep back(const std::string& json) {
+advisor::Sweep back(const std::string& json) {
     std::string command;
-    auto sweep = lease::read_sweep("x.json", json, command);
+    auto sweep = advisor::read_sweep("x.json", json, command);
     REQUIRE(sweep);
     CHECK(command == "lockstep lease --seed 1");
     return std::move(sweep).value();
 }
 
-std::string why_not_merged(std::vector<lease::Sweep> parts) {
-    const auto merged = lease::merge(std::move(parts));
+std::string why_not_merged(std::vector<advisor::Sweep> parts) {
+    const auto merged = advisor::merge(std::move(parts));
     return merged ? "" : merged.error().message;
 }
 
@@ -57,7 +57,7 @@ bool holds(const std::string& text, const std::string& part) {
 }  // namespace
 
 TEST_CASE("lease-files: what is kept comes back whole") {
-    const lease::Sweep sweep = lease::sweep(plan_of_files()).value();
+    const advisor::Sweep sweep = advisor::sweep(plan_of_files()).value();
     CHECK(sweep.total == 6);
     REQUIRE(sweep.now);
     CHECK(sweep.now->setting.name == "dynamodb");
@@ -67,30 +67,30 @@ TEST_CASE("lease-files: what is kept comes back whole") {
 }
 
 TEST_CASE("lease-files: the parts of a sweep make the same as the whole") {
-    const std::string whole = json_of(lease::sweep(plan_of_files()).value());
-    std::vector<lease::Sweep> parts;
+    const std::string whole = json_of(advisor::sweep(plan_of_files()).value());
+    std::vector<advisor::Sweep> parts;
     for (const std::uint64_t shard : {2, 0, 3, 1}) {
-        lease::SweepPlan plan = plan_of_files();
+        advisor::SweepPlan plan = plan_of_files();
         plan.shards = 4;
         plan.shard = shard;
-        parts.push_back(back(json_of(lease::sweep(plan).value())));
+        parts.push_back(back(json_of(advisor::sweep(plan).value())));
     }
-    CHECK(json_of(lease::merge(parts).value()) == whole);
-    std::vector<lease::Sweep> some{parts[0], parts[1], parts[2]};
+    CHECK(json_of(advisor::merge(parts).value()) == whole);
+    std::vector<advisor::Sweep> some{parts[0], parts[1], parts[2]};
     CHECK(why_not_merged(some) == "part 2/4 is missing");
     some.push_back(parts[0]);
     CHECK(why_not_merged(some) == "part 3/4 was given twice");
-    lease::SweepPlan other = plan_of_files();
+    advisor::SweepPlan other = plan_of_files();
     other.shards = 4;
     other.shard = 1;
     other.seed = 2;
-    some.back() = lease::sweep(other).value();
+    some.back() = advisor::sweep(other).value();
     CHECK(holds(why_not_merged(some), "different sweeps"));
     CHECK(why_not_merged({}) == "nothing to merge");
 }
 
 TEST_CASE("lease-files: what is no kept sweep is refused with its name") {
-    const std::string json = json_of(lease::sweep(plan_of_files()).value());
+    const std::string json = json_of(advisor::sweep(plan_of_files()).value());
     const auto changed = [&](const std::string& from, const std::string& to) {
         std::string text = json;
         const auto at = text.find(from);
@@ -99,7 +99,7 @@ TEST_CASE("lease-files: what is no kept sweep is refused with its name") {
     };
     const auto refused = [](const std::string& text) {
         std::string command;
-        const auto sweep = lease::read_sweep("x.json", text, command);
+        const auto sweep = advisor::read_sweep("x.json", text, command);
         CHECK_FALSE(sweep);
         CHECK((sweep || sweep.error().file == "x.json"));
         CHECK((sweep || holds(sweep.error().message, "not a result of")));

@@ -165,7 +165,7 @@ TEST_CASE("lease-settings: the skew that is survived follows the library's deadl
 
 TEST_CASE("lease-settings: rates and lengths, as somebody says") {
     const auto rate = [](std::string_view text) {
-        return lease::parse_rate("--outages", text, seconds(10)).value();
+        return advisor::parse_rate("--outages", text, seconds(10)).value();
     };
     CHECK(rate("2/month x 5s..90s").per_day == Approx(2.0 / 30));
     CHECK(rate("2/monthx5s..90s").longest == seconds(90));
@@ -176,13 +176,13 @@ TEST_CASE("lease-settings: rates and lengths, as somebody says") {
     CHECK(rate("1ms..5ms").any());
     for (const char* bad : {"", "2", "2/", "2/moon", "-1/day", "2/day x", "2/day x 5", "/day",
                             "2/day x 9s..5s", "nan/day", "1/dayx5s..", "2/day y 5s"})
-        CHECK_FALSE(lease::parse_rate("--outages", bad, seconds(10)).ok());
-    CHECK(lease::looks_like_rate("2/month x 5s"));
-    CHECK(lease::looks_like_rate("1ms..5ms"));
-    CHECK(lease::looks_like_rate("2/day"));
-    CHECK_FALSE(lease::looks_like_rate("gc.log"));
-    CHECK_FALSE(lease::looks_like_rate("2/gc.log"));
-    CHECK_FALSE(lease::looks_like_rate("2024-gc.log"));
+        CHECK_FALSE(advisor::parse_rate("--outages", bad, seconds(10)).ok());
+    CHECK(advisor::looks_like_rate("2/month x 5s"));
+    CHECK(advisor::looks_like_rate("1ms..5ms"));
+    CHECK(advisor::looks_like_rate("2/day"));
+    CHECK_FALSE(advisor::looks_like_rate("gc.log"));
+    CHECK_FALSE(advisor::looks_like_rate("2/gc.log"));
+    CHECK_FALSE(advisor::looks_like_rate("2024-gc.log"));
 }
 
 TEST_CASE("lease-settings: the outage that is borne") {
@@ -191,13 +191,13 @@ TEST_CASE("lease-settings: the outage that is borne") {
     setting.deadline = seconds(107);
     setting.renew_every = setting.retry_every = seconds(26);
     setting.jitter_percent = 0;
-    CHECK(lease::outage_borne(setting) == seconds(78));
+    CHECK(advisor::outage_borne(setting) == seconds(78));
     setting.renew_every = setting.retry_every = seconds(2);
     setting.deadline = seconds(10);
     // The attempt at 10 s is no longer one, unless there is grace.
-    CHECK(lease::outage_borne(setting) == seconds(6));
+    CHECK(advisor::outage_borne(setting) == seconds(6));
     setting.deadline_grace = milliseconds(250);
-    CHECK(lease::outage_borne(setting) == seconds(8));
+    CHECK(advisor::outage_borne(setting) == seconds(8));
 }
 
 }  // namespace lockstep::test

@@ -97,11 +97,11 @@ std::string options_of(const JobWorld& world) {
 
 double share_lost(const JobWorld& world) {
     const auto length = [](double s) { return Duration{std::llround(s * 1e9)}; };
-    lease::Source pauses;
+    advisor::Source pauses;
     pauses.per_day = world.pauses_a_day;
     pauses.shortest = length(world.shortest_pause);
     pauses.longest = length(world.longest_pause);
-    return lease::JobTimes({length(world.shortest_job), length(world.longest_job)}, pauses)
+    return advisor::JobTimes({length(world.shortest_job), length(world.longest_job)}, pauses)
         .chance_beyond(world.ttl);
 }
 

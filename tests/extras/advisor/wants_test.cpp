@@ -7,7 +7,7 @@
 #include <limits>
 #include <string>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr double unknown = std::numeric_limits<double>::infinity();
@@ -41,13 +41,13 @@ Sweep sweep_of_a_day() {
 }
 
 std::string why_not_a_want(const std::string& text) {
-    const auto want = parse_want(text);
+    const auto want = lease::parse_want(text);
     return want ? "" : want.error().message;
 }
 
 Conclusions told_of(const Sweep& sweep, const std::vector<std::string>& wants) {
     Conclusions conclusions;
-    for (const auto& text : wants) conclusions.wants.push_back(parse_want(text).value());
+    for (const auto& text : wants) conclusions.wants.push_back(lease::parse_want(text).value());
     conclusions.answer = answer(sweep, conclusions.wants, {4, 0});
     return conclusions;
 }
@@ -59,24 +59,24 @@ bool has(const std::string& text, const std::string& part) {
 }  // namespace
 
 TEST_CASE("wants: a bound is read in the unit of its figure") {
-    CHECK(parse_want("losses < 1/month").value().at_most == Approx(1));
-    CHECK(parse_want("losses<12/year").value().at_most == Approx(12 * 30 / 365.0));
-    CHECK(parse_want(" taken-over < 0.5/week ").value().at_most == Approx(0.5 * 30 / 7));
-    CHECK(parse_want("crash takeover p99 < 20s").value().at_most == Approx(20));
-    CHECK(parse_want("release takeover p50 < 250ms").value().at_most == Approx(0.25));
-    CHECK(parse_want("double belief < 10s/year").value().at_most == Approx(10));
-    CHECK(parse_want("double belief < 1s/month").value().at_most == Approx(365 / 30.0));
-    CHECK(parse_want("without holder < 0.1%").value().at_most == Approx(0.001));
-    CHECK(parse_want("renewals < 500").value().at_most == Approx(500));
+    CHECK(lease::parse_want("losses < 1/month").value().at_most == Approx(1));
+    CHECK(lease::parse_want("losses<12/year").value().at_most == Approx(12 * 30 / 365.0));
+    CHECK(lease::parse_want(" taken-over < 0.5/week ").value().at_most == Approx(0.5 * 30 / 7));
+    CHECK(lease::parse_want("crash takeover p99 < 20s").value().at_most == Approx(20));
+    CHECK(lease::parse_want("release takeover p50 < 250ms").value().at_most == Approx(0.25));
+    CHECK(lease::parse_want("double belief < 10s/year").value().at_most == Approx(10));
+    CHECK(lease::parse_want("double belief < 1s/month").value().at_most == Approx(365 / 30.0));
+    CHECK(lease::parse_want("without holder < 0.1%").value().at_most == Approx(0.001));
+    CHECK(lease::parse_want("renewals < 500").value().at_most == Approx(500));
     // Tables have less room for names.
-    CHECK(parse_want("stopped working < 1/month").value().metric->name == "stood down");
-    CHECK(parse_want("no holder < 1%").value().metric->name == "without holder");
-    CHECK(parse_want("graceful p99 < 1s").value().metric->name == "release takeover p99");
+    CHECK(lease::parse_want("stopped working < 1/month").value().metric->name == "stood down");
+    CHECK(lease::parse_want("no holder < 1%").value().metric->name == "without holder");
+    CHECK(lease::parse_want("graceful p99 < 1s").value().metric->name == "release takeover p99");
 }
 
 TEST_CASE("wants: amounts are told in the unit of the want") {
     const auto text = [](const char* want, double value) {
-        return amount_text(parse_want(want).value(), value);
+        return amount_text(lease::parse_want(want).value(), value);
     };
     CHECK(text("losses < 6/year", 0.5) == "6.08 a year");
     CHECK(text("losses < 1/month", 0.5) == "0.5 a month");
@@ -103,7 +103,7 @@ TEST_CASE("wants: what is no want is refused with what is allowed") {
 }
 
 TEST_CASE("wants: both intervals must allow it") {
-    const Want want = parse_want("losses < 1/month").value();
+    const lease::Want want = lease::parse_want("losses < 1/month").value();
     Figures figures;
     const auto met = [&](Figure losses) {
         figures.losses = losses;
@@ -154,7 +154,8 @@ TEST_CASE("wants: the cheapest setting that meets all of them is the answer") {
     CHECK(has(answer_text(sweep, rare), "misses it because of outages over 8 s, not pauses."));
     CHECK(has(answer_text(sweep, rare), "outage of 8.4 s: 5 of 9 cost the lease  api.csv:7"));
     // A target that says nothing about losses does not make them free.
-    const auto wants = std::vector<Want>{parse_want("crash takeover p99 < 45s").value()};
+    const auto wants =
+        std::vector<lease::Want>{lease::parse_want("crash takeover p99 < 45s").value()};
     CHECK(*answer(sweep, wants, {4, 0, 0, true}).chosen == 0);
     CHECK(*answer(sweep, wants, {4, 0}).chosen == 2);
     CHECK(*answer(sweep, wants, {4, 7'200}).chosen == 2);
@@ -281,4 +282,4 @@ TEST_CASE("wants: every figure is in the files") {
     CHECK(has(json, "\"losses < 40/month\""));
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

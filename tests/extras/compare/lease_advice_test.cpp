@@ -32,14 +32,14 @@ bool allows_release(const lease::Emitted& emitted) {
 }
 
 /// What `lease` promises if the holder is sometimes cut off, and sometimes deployed.
-lease::Figures promised(const lease::Setting& setting) {
-    lease::SweepPlan plan;
+advisor::Figures promised(const lease::Setting& setting) {
+    advisor::SweepPlan plan;
     plan.settings = {setting};
     plan.span = seconds(86'400);
     plan.world.partitions.per_day = plan.world.deploys.per_day = 40;
     plan.world.partitions.shortest = plan.world.partitions.longest = setting.lease * 5;
     plan.world.deploys.shortest = plan.world.deploys.longest = setting.lease * 5;
-    return lease::sweep(plan).value().results.front().figures;
+    return advisor::sweep(plan).value().results.front().figures;
 }
 
 /// One client holds the lock and one waits, until a fault hits the holder.
@@ -90,7 +90,7 @@ Duration takeover_in(const scenario::Scenario& crash, std::uint64_t seed) {
 
 void check_promises(const lease::Setting& setting, bool releases) {
     CAPTURE(setting.system, setting.lease.ns, setting.deadline.ns, setting.renew_every.ns);
-    const lease::Figures figures = promised(setting);
+    const advisor::Figures figures = promised(setting);
     REQUIRE(figures.taken_over.value > 0);
     if (figures.double_belief.value == 0) CHECK(double_holds(setting, releases) == 0);
     const scenario::Scenario crash = model_of(setting, "kind = 'crash-kill'", releases);
@@ -117,7 +117,7 @@ TEST_CASE("lease-advice: emitted settings keep their promises in the system's mo
                               emitted_for(system, 61, 40, 8), emitted_for(system, 30, 10, 2)})) {
             check_promises(emitted.setting, allows_release(emitted));
             if (system != "kubernetes") continue;
-            const lease::Figures figures = promised(emitted.setting);
+            const advisor::Figures figures = promised(emitted.setting);
             CHECK(figures.double_belief.value == 0);
             CHECK(double_holds(emitted.setting, false, figures.skew_ratio) == 0);
         }
@@ -151,7 +151,7 @@ TEST_CASE("lease-advice: the model has two leaders with the settings that lease 
 
 TEST_CASE("lease-advice: a library that notices a loss late, or never, has double belief") {
     const auto per_loss = [](const lease::Setting& setting) {
-        const lease::Figures f = promised(setting);
+        const advisor::Figures f = promised(setting);
         return f.double_belief.value / 365 / (f.taken_over.value / 30);
     };
     CHECK(per_loss(lease::preset("etcd")->setting) == Approx(0.75).margin(0.25));
@@ -166,14 +166,14 @@ TEST_CASE("lease-advice: a library that notices a loss late, or never, has doubl
 }
 
 TEST_CASE("lease-advice: client-go does not release at a deploy, and works on after a pause") {
-    lease::SweepPlan plan;
+    advisor::SweepPlan plan;
     plan.settings = {lease::preset("kubernetes")->setting};
-    const lease::Figures figures = promised(plan.settings.front());
+    const advisor::Figures figures = promised(plan.settings.front());
     CHECK(figures.release_p50.value == Approx(figures.crash_p50.value).epsilon(0.1));
     plan.span = seconds(86'400);
     plan.world.pauses.per_day = 20;
     plan.world.pauses.shortest = plan.world.pauses.longest = seconds(25);
-    const lease::Counts counts = lease::sweep(plan).value().results.front().counts;
+    const advisor::Counts counts = advisor::sweep(plan).value().results.front().counts;
     CHECK(counts.refused_writes > counts.taken_over * 100);  // ten a second, for renewDeadline
 }
 

@@ -14,18 +14,18 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     std::string_view flags = text.substr(0, text.find('\n'));
     if (flags.size() == size) return 0;
     text.remove_prefix(flags.size() + 1);
-    data::ReadOptions options;
-    for (const data::FormatNote& format : data::formats())
-        if (data::take(flags, std::string(format.name) + " ")) options.format = format.name;
+    logs::ReadOptions options;
+    for (const logs::FormatNote& format : logs::formats())
+        if (input::take(flags, std::string(format.name) + " ")) options.format = format.name;
     for (const char flag : flags) {
         if (flag == 'u') options.unit = "ms";
         if (flag == '1' || flag == '2') options.column = std::string(1, flag);
         if (flag == '.' || flag == ',') options.decimal = flag == '.' ? "point" : "comma";
         if (flag == 'd' || flag == 'm') options.dates = flag == 'd' ? "dmy" : "mdy";
-        if (flag == 'o') options.as = data::Measure::Outage;
+        if (flag == 'o') options.as = logs::Measure::Outage;
     }
-    const auto all = data::read_text("log", text, options);
-    const auto again = data::read_text("log", text, options);
+    const auto all = logs::read_text("log", text, options);
+    const auto again = logs::read_text("log", text, options);
     fuzz::demand(all.ok() == again.ok(), "the second reading ends otherwise");
     if (!all) {
         fuzz::demand(!all.error().message.empty(), "no reason is given");
@@ -36,7 +36,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         for (std::size_t i = 0; i < series.points.size(); ++i) {
             const auto& point = series.points[i];
             fuzz::demand(point.length.ns >= 0, "a length is negative");
-            fuzz::demand(point.length <= data::Sink::longest_length, "a length is absurd");
+            fuzz::demand(point.length <= logs::Sink::longest_length, "a length is absurd");
             if (series.timed && i > 0)
                 fuzz::demand(series.points[i - 1].at <= point.at, "points are not in order");
             if (series.timed) fuzz::demand(point.at.ns >= 0, "a point lies before the beginning");

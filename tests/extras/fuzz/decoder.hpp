@@ -12,10 +12,10 @@
 /// begins with "@@" and a letter: `c` for the client, `s` for the server, `f` for a file.
 namespace lockstep::fuzz {
 
-using MakeWire = std::unique_ptr<verify::Wire> (*)(std::string_view, verify::Secrets&);
+using MakeWire = std::unique_ptr<real::Wire> (*)(std::string_view, real::Secrets&);
 
 inline void demand_one_line(const std::string& text) {
-    demand(harness::printable(text) == text && text.find('\n') == text.npos,
+    demand(text::printable(text) == text && text.find('\n') == text.npos,
            "a text does not fit into a line of a story");
 }
 
@@ -23,9 +23,9 @@ inline void demand_one_line(const std::string& text) {
 /// or nothing if the bytes are unreadable. Any other exception is a bug.
 inline std::optional<std::size_t> replies_in(MakeWire make, std::string_view input,
                                              std::size_t piece_size) try {
-    static const verify::Secrets from_variables;
-    verify::Secrets secrets = from_variables;
-    std::unique_ptr<verify::Wire> wire;
+    static const real::Secrets from_variables;
+    real::Secrets secrets = from_variables;
+    std::unique_ptr<real::Wire> wire;
     std::size_t of_whole_requests = 0;
     std::size_t of_open_request = 0;
     std::size_t replies = 0;
@@ -37,20 +37,20 @@ inline std::optional<std::size_t> replies_in(MakeWire make, std::string_view inp
         if (!wire) return std::nullopt;
         if (sender == 'f') demand_one_line(wire->changes(turn).text.shown);
         for (std::size_t at = 0; sender == 'c' && at < turn.size(); at += piece_size) {
-            const verify::Wire::Words words = wire->request(turn.substr(at, piece_size));
+            const real::Wire::Words words = wire->request(turn.substr(at, piece_size));
             demand_one_line(public_text(words.text, secrets));
             demand(words.replies >= of_open_request, "a request has lost a reply");
             of_open_request = words.is_whole ? 0 : words.replies;
             of_whole_requests += words.is_whole ? words.replies : 0;
         }
         for (std::size_t at = 0; sender == 's' && at < turn.size(); at += piece_size)
-            for (const verify::Wire::Reply& reply : wire->replies(turn.substr(at, piece_size))) {
+            for (const real::Wire::Reply& reply : wire->replies(turn.substr(at, piece_size))) {
                 demand_one_line(reply.text.shown);
                 demand(++replies <= of_whole_requests + of_open_request, "a reply has no request");
             }
     }
     return replies;
-} catch (const verify::Unreadable&) {
+} catch (const real::Unreadable&) {
     return std::nullopt;
 }
 

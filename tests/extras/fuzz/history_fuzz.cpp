@@ -45,7 +45,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (judged) fuzz::demand(judged.value().operations > 0, "a verdict without operations");
     if (judged) fuzz::demand(!history::report_text(judged.value(), {}).empty(), "an empty report");
     // The same bytes as a file of settings.
-    const auto text = data::read_document("/proc/self/fd/" + std::to_string(file.fd()), 4'096);
+    const auto text = input::read_document("/proc/self/fd/" + std::to_string(file.fd()), 4'096);
     if (!text) return 0;
     fuzz::demand(text.value().size() <= 4'096, "a document is past its limit");
     (void)scenario::typing_mistake(text.value().substr(0, text.value().find('\n')));

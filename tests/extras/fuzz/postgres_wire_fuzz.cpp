@@ -3,5 +3,5 @@
 
 // NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    return lockstep::fuzz::try_decoder(lockstep::verify::postgres_wire, data, size, true);
+    return lockstep::fuzz::try_decoder(lockstep::real::postgres_wire, data, size, true);
 }

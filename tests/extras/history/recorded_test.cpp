@@ -50,7 +50,7 @@ constexpr auto all_recorded = std::to_array<Recorded>({
 
 /// The lines of a history, without the numbers of that name.
 std::string without(const std::vector<std::string>& names, int fd) {
-    data::LineSource source(fd, "");
+    input::LineSource source(fd, "");
     std::string out;
     for (std::string_view text; source.next(text);) {
         std::string line(text);

@@ -69,7 +69,7 @@ public:
     }
     /// The codes of the violated properties, or the error.
     std::string objections() {
-        const auto verdict = live::judge_events(files());
+        const auto verdict = history::judge_events(files());
         if (!verdict) return verdict.error().message;
         std::string codes;
         for (const properties::Report& one : verdict.value().reports)
@@ -101,13 +101,13 @@ TEST_CASE("server-events: every field of every kind is read back") {
     for (std::size_t at = 0; (at = written.find("=0", at)) != std::string::npos;)
         written[++at] = '1';
     const Folder folder;
-    const auto file = data::InputFile::open(folder.write("all", heading + written));
+    const auto file = input::InputFile::open(folder.write("all", heading + written));
     REQUIRE(file);
-    CHECK(live::has_server_events(file.value()));
-    live::EventReader reader(file.value());
+    CHECK(history::has_server_events(file.value()));
+    history::EventReader reader(file.value());
     std::string again;
     while (reader.next()) {
-        const live::ServerEvent& read = reader.current();
+        const history::ServerEvent& read = reader.current();
         events::append_line(again, read.life, read.at, read.group, read.event);
     }
     CHECK_FALSE(reader.error());

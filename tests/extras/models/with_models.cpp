@@ -4,7 +4,7 @@
 namespace {
 
 bool add_models_at_start() noexcept {
-    lockstep::services::add_models();
+    lockstep::models::add_models();
     return true;
 }
 [[maybe_unused]] const bool has_models = add_models_at_start();

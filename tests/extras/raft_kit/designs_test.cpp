@@ -73,7 +73,7 @@ std::string hunt(const scenario::Scenario& scenario, std::string_view kind) {
     for (std::uint64_t seed = 1; seed <= 150; ++seed)
         for (const properties::Report& report : harness::run(scenario, seed).reports) {
             if (!report.first || report.first->kind != kind) continue;
-            const harness::Explanation told = harness::explain(
+            const repro::Explanation told = repro::explain(
                 harness::run(scenario, seed, {.keep_log = true, .keep_messages = true}),
                 harness::resolve(scenario, seed), *report.first);
             return told.harm + ". " + told.cause;
@@ -192,10 +192,10 @@ TEST_CASE("designs: a stuck group tells its state, and each state has its finger
                 flaw + "'",
             "toy-joint");
         const harness::Outcome outcome = harness::run(scenario, 1, {.keep_log = true});
-        const harness::Fingerprint why = harness::fingerprints(outcome).at(0);
-        CHECK(harness::covers({std::nullopt, "stuck"}, why));
+        const repro::Fingerprint why = repro::fingerprints(outcome).at(0);
+        CHECK(repro::covers({std::nullopt, "stuck"}, why));
         std::string text = to_string(why) + "\n";
-        for (const auto& step : harness::last_steps(outcome, harness::resolve(scenario, 1)).story)
+        for (const auto& step : repro::last_steps(outcome, harness::resolve(scenario, 1)).story)
             text += step.text + "\n";
         return text;
     };

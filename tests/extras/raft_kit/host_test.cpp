@@ -65,8 +65,8 @@ TEST_CASE("host: a library keeps bytes of its own beside term and vote") {
 }
 
 TEST_CASE("host: a founder's snapshot comes from no leader") {
-    const std::string story = harness::tell_story(
-        alone([](Puppet& p) { p.store().install_snapshot({1, 1, ""}); }), {}, {});
+    const std::string story =
+        repro::tell_story(alone([](Puppet& p) { p.store().install_snapshot({1, 1, ""}); }), {}, {});
     CHECK(story.contains("installs a snapshot, up to index 1"));
 }
 

@@ -2,10 +2,10 @@
 
 #include "tests/support/catch.hpp"
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-RunResult run_that_ends(adapter::Outcome outcome, const std::string& complaint = "") {
+RunResult run_that_ends(Outcome outcome, const std::string& complaint = "") {
     RunResult result;
     result.verdict.outcome = outcome;
     result.observed.complaint = complaint;
@@ -21,18 +21,18 @@ std::string cause_beside(const RunResult& failure, const RunResult& others) {
 }  // namespace
 
 TEST_CASE("verify cause: only a failure with the same words counts as the same") {
-    const RunResult loud = run_that_ends(adapter::Outcome::CheckFailed, "found 2");
-    const RunResult silent = run_that_ends(adapter::Outcome::CheckFailed);
+    const RunResult loud = run_that_ends(Outcome::CheckFailed, "found 2");
+    const RunResult silent = run_that_ends(Outcome::CheckFailed);
     CHECK(cause_beside(loud, loud)
               .ends_with("alone fails, too. Workers that start one after the other fail, too."));
     CHECK(!cause_beside(silent, silent).contains(", too"));
-    CHECK(cause_beside(loud, run_that_ends(adapter::Outcome::Stuck))
+    CHECK(cause_beside(loud, run_that_ends(Outcome::Stuck))
               .ends_with("end as stuck, perhaps for another reason."));
     CHECK(cause_beside(loud, {}).ends_with("one after the other pass."));
 }
 
 TEST_CASE("verify cause: requests with one excerpt are not called equal") {
-    RunResult failure = run_that_ends(adapter::Outcome::CheckFailed);
+    RunResult failure = run_that_ends(Outcome::CheckFailed);
     RunResult passed;
     Hint hint{.relevance = Relevance::Changed, .changes = true, .text = "SET a ..."};
     failure.observed.hints = {hint};
@@ -41,4 +41,4 @@ TEST_CASE("verify cause: requests with one excerpt are not called equal") {
     CHECK(cause_beside(failure, passed).ends_with("has another request like `SET a ...`."));
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

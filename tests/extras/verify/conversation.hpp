@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Plays what a client and a server send to a decoder, whole and in pieces.
-namespace lockstep::verify::test {
+namespace lockstep::real::verify::test {
 
 using Texts = std::vector<std::string>;
 using MakeWire = std::unique_ptr<Wire> (*)(std::string_view, Secrets&);
@@ -108,4 +108,4 @@ inline std::string access_text(const Wire::Words& words) {
     return (words.only_reads ? "reads " : "changes ") + joined(words.names);
 }
 
-}  // namespace lockstep::verify::test
+}  // namespace lockstep::real::verify::test

@@ -1,6 +1,6 @@
 #include "tests/extras/verify/conversation.hpp"
 
-namespace lockstep::verify::test {
+namespace lockstep::real::verify::test {
 namespace {
 
 Turn http_request(const std::string& line, const std::string& rest = "\r\n") {
@@ -107,4 +107,4 @@ TEST_CASE("wire: HTTP requests with different headers are not equal") {
     CHECK(hash("1") != hash("2"));
 }
 
-}  // namespace lockstep::verify::test
+}  // namespace lockstep::real::verify::test

@@ -1,7 +1,7 @@
 #include "extras/real/wire/bson_fields.hpp"
 #include "tests/extras/verify/conversation.hpp"
 
-namespace lockstep::verify::test {
+namespace lockstep::real::verify::test {
 namespace {
 
 using namespace std::string_literals;
@@ -128,4 +128,4 @@ TEST_CASE("wire: fields of MongoDB that are not shown still tell requests apart"
     CHECK(hash("\x7fn\0"s) != hash("\xffn\0"s));  // MaxKey and MinKey
 }
 
-}  // namespace lockstep::verify::test
+}  // namespace lockstep::real::verify::test

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-namespace lockstep::verify::test {
+namespace lockstep::real::verify::test {
 namespace {
 
 using namespace std::string_literals;
@@ -162,4 +162,4 @@ TEST_CASE("wire: MySQL's binary strings show their own bytes") {
     CHECK(blob(45) == R"("\nA")");
 }
 
-}  // namespace lockstep::verify::test
+}  // namespace lockstep::real::verify::test

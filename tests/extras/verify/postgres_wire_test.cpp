@@ -2,7 +2,7 @@
 #include "extras/real/wire/sql.hpp"
 #include "tests/extras/verify/conversation.hpp"
 
-namespace lockstep::verify::test {
+namespace lockstep::real::verify::test {
 namespace {
 
 using namespace std::string_literals;
@@ -227,4 +227,4 @@ TEST_CASE("wire: hidden parameters, and the end of a long statement, tell reques
     CHECK(text(sql + "1", "").hash != text(sql + "2", "").hash);
 }
 
-}  // namespace lockstep::verify::test
+}  // namespace lockstep::real::verify::test

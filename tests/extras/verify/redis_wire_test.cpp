@@ -2,7 +2,7 @@
 
 #include <sstream>
 
-namespace lockstep::verify::test {
+namespace lockstep::real::verify::test {
 namespace {
 
 /// Encodes words with spaces between them as an array. A semicolon ends an array.
@@ -164,4 +164,4 @@ TEST_CASE("wire: a long message of Redis is read once") {
     CHECK(all.replies.at(0).starts_with("2 2 "));
 }
 
-}  // namespace lockstep::verify::test
+}  // namespace lockstep::real::verify::test

@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 TEST_CASE("wire: secrets are hidden in URLs, settings and commands") {
     const Secrets secrets;
@@ -257,4 +257,4 @@ TEST_CASE("wire: a gist keeps what stored repros rely on") {
           "eyJa.b.c id_token=d secrets=***, f]");
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

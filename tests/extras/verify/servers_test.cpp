@@ -9,21 +9,20 @@
 #include <string>
 #include <unistd.h>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-std::map<std::string, std::string> variables_with(const std::vector<const live::ServerKind*>& kinds,
+std::map<std::string, std::string> variables_with(const std::vector<const ServerKind*>& kinds,
                                                   const std::string& command = "true") {
-    adapter::Setup setup;
-    std::vector<live::Node> nodes;
-    for (const live::ServerKind* kind : kinds) {
+    Setup setup;
+    std::vector<Node> nodes;
+    for (const ServerKind* kind : kinds) {
         setup.parts.emplace_back().server = kind;
         for (std::size_t i = 0; i < kind->nodes; ++i)
-            nodes.push_back({"db", {live::usual_port(*kind, i)}});
+            nodes.push_back({"db", {usual_port(*kind, i)}});
     }
     std::map<std::string, std::string> all;
-    for (const std::string& entry :
-         adapter::launch_of(command, "worker-a", setup, nodes).environment)
+    for (const std::string& entry : real::launch_of(command, "worker-a", setup, nodes).environment)
         all[entry.substr(0, entry.find('='))] = entry.substr(entry.find('=') + 1);
     return all;
 }
@@ -31,7 +30,7 @@ std::map<std::string, std::string> variables_with(const std::vector<const live::
 }  // namespace
 
 TEST_CASE("servers: each has its usual port and its own variables") {
-    using live::server_kind;
+    using real::server_kind;
     auto all =
         variables_with({server_kind("mysql"), server_kind("postgres"), server_kind("mongodb")});
     CHECK(all["DATABASE_URL"] == "mysql://root@db:3306/test");
@@ -40,7 +39,7 @@ TEST_CASE("servers: each has its usual port and its own variables") {
     CHECK_FALSE(all.contains("LOCKSTEP_SERVER"));
     CHECK(variables_with({server_kind("lockstepd")})["LOCKSTEP_SERVER"] == "db:7400");
 
-    live::ServerKind further = *server_kind("consul");
+    ServerKind further = *server_kind("consul");
     further.product = "Another";
     further.variables = nullptr;
     CHECK_FALSE(variables_with({&further}).contains("LOCKSTEP_SERVER"));
@@ -48,7 +47,7 @@ TEST_CASE("servers: each has its usual port and its own variables") {
 
 TEST_CASE("servers: etcdctl gets its endpoints either as a flag or as a variable") {
     const auto has_variable = [](const std::string& command) {
-        const auto all = variables_with({live::server_kind("etcd")}, command);
+        const auto all = variables_with({real::server_kind("etcd")}, command);
         CHECK(all.contains("ETCD_ENDPOINTS"));
         return all.contains("ETCDCTL_ENDPOINTS");
     };
@@ -81,4 +80,4 @@ TEST_CASE("servers: the first bytes of either side choose the decoder") {
     CHECK(wire->request(ping).text.shown == "ping");
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -7,7 +7,7 @@
 #include <set>
 #include <sstream>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Makes up a run, and tells its story without any other run to compare with.
@@ -58,8 +58,8 @@ public:
 
     std::string story(const std::string& checked, const std::string& complaint = "wrong") {
         happenings_.push_back({Happening::Kind::Judged, tick(), "check", complaint});
-        const std::string text = adapter::story_text(
-            story_of(requests_, happenings_, Secrets(), {hash_of_name(checked)}), 10);
+        const std::string text =
+            story_text(story_of(requests_, happenings_, Secrets(), {hash_of_name(checked)}), 10);
         std::istringstream lines(text);
         for (std::string line; std::getline(lines, line);) CHECK(line.size() <= 110);
         return text;
@@ -237,4 +237,4 @@ TEST_CASE("verify story: equal prints in a row are one line") {
     CHECK(times_told(story, "prints: refused\n") == 2);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -6,19 +6,19 @@
 namespace lockstep::test::timeline {
 namespace {
 
-using harness::timeline::Band;
-using harness::timeline::Grant;
-using harness::timeline::Message;
-using harness::timeline::Model;
-using harness::timeline::Role;
-using harness::timeline::Write;
+using repro::timeline::Band;
+using repro::timeline::Grant;
+using repro::timeline::Message;
+using repro::timeline::Model;
+using repro::timeline::Role;
+using repro::timeline::Write;
 
 constexpr sim::SimTime ms(std::int64_t n) {
     return sim::SimTime{n * 1'000'000};
 }
 
 Model model_of(HandMade& made) {
-    return harness::timeline::model_of(made.outcome(), made.run().settings);
+    return repro::timeline::model_of(made.outcome(), made.run().settings);
 }
 
 events::SessionEnded expired(std::uint64_t session) {

@@ -8,8 +8,8 @@ namespace lockstep::test::timeline {
 namespace {
 
 std::string page_of(const Run& run,
-                    const harness::TimelineOptions& options = {"title", "command", {}, {}}) {
-    return harness::timeline_html(run.outcome, run.settings, options);
+                    const repro::TimelineOptions& options = {"title", "command", {}, {}}) {
+    return repro::timeline_html(run.outcome, run.settings, options);
 }
 
 TEST_CASE("timeline-page: is one page that asks for nothing from anywhere") {
@@ -49,7 +49,7 @@ TEST_CASE("timeline-page: what came from outside cannot leave its place") {
     made.add(1'500, HandMade::a, harness::MessageLine{evil, true});
     made.send(2'000, 1, HandMade::a, HandMade::n1, evil, evil);
     violate(made.outcome(), PropertyId::Lock1, sim::SimTime{3'000'000'000}, evil);
-    harness::Explanation why;
+    repro::Explanation why;
     why.property = PropertyId::Lock1;
     why.at = sim::SimTime{3'000'000'000};
     why.harm = why.cause = why.looks_like = why.fencing = evil;

@@ -20,8 +20,7 @@ Track track_of(const json& event) {
 
 std::string trace_text(const Run& run) {
     std::string text;
-    harness::perfetto_json(run.outcome, run.settings,
-                           [&](std::string_view piece) { text += piece; });
+    repro::perfetto_json(run.outcome, run.settings, [&](std::string_view piece) { text += piece; });
     return text;
 }
 

@@ -33,8 +33,7 @@ std::vector<std::string> causes(const std::string& name, Sets sets, std::uint64_
             run.reports.at(static_cast<std::size_t>(PropertyId::Live5));
         if (report.first)
             all.push_back(
-                harness::explain(run, harness::resolve(scenario.value(), seed), *report.first)
-                    .cause);
+                repro::explain(run, harness::resolve(scenario.value(), seed), *report.first).cause);
     }
     return all;
 }

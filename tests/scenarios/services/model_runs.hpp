@@ -59,7 +59,7 @@ public:
             const auto& first = report(one, id).first;
             if (!first) return false;
             const std::string cause =
-                harness::explain(one, harness::resolve(scenario_, one.seed), *first).cause;
+                repro::explain(one, harness::resolve(scenario_, one.seed), *first).cause;
             UNSCOPED_INFO(cause);
             return cause.contains(words);
         });

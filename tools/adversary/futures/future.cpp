@@ -9,8 +9,8 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
-const Promise lock_never_free{Live3, "lock-never-free", harms::unserved,
+namespace lockstep::adversary::kinds {
+const Promise lock_never_free{Live3, "lock-never-free", lockstep::kinds::harms::unserved,
                               "a grant or a delay that no timer ends, or servers that never "
                               "serve again"};
 const Promise waiter_never_served{
@@ -18,11 +18,11 @@ const Promise waiter_never_served{
     "a client that relies on one message for its grant, or that keeps a grant which it does not "
     "know of"};
 const Promise snapshot_changes_grants{
-    Raft5, "snapshot-changes-grants", harms::disagree,
+    Raft5, "snapshot-changes-grants", lockstep::kinds::harms::disagree,
     "a part of the state that follows from the log, but is missing in the snapshot"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 constexpr NoteKind imagined = NoteKind::Milestone;
@@ -297,4 +297,4 @@ void Future::compare(const Restart& from_snapshot, const Restart& from_log) {
     }
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// Copies of the applications of a run, with their clients.
 struct UserCopies {
@@ -104,4 +104,4 @@ private:
     std::vector<NodeId> island_;                           ///< except among these
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 /// How long each message and sync takes. With zero, a lease could end exactly at a deadline.
@@ -170,4 +170,4 @@ void Future::collect(WorldCopy::Host& host) {
     post(host.process->sent);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 class HttpServer final : public ServerProcess {
@@ -284,4 +284,4 @@ std::unique_ptr<ClientLibrary> copy_of(const holder::Holder& job, std::size_t lo
     return std::make_unique<JobClient>(job, lock, std::move(connections), settings);
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// Runs a copy of the node. The callers of the `open` calls hang up at once.
 std::unique_ptr<ServerProcess> copy_of(const node::Node& node,
@@ -44,4 +44,4 @@ std::unique_ptr<ClientLibrary> copy_of(const holder::Session& session,
 std::unique_ptr<ClientLibrary> copy_of(const holder::Holder& job, std::size_t lock,
                                        Connections connections, const scenario::Resolved& settings);
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -15,7 +15,7 @@
 
 /// Servers and clients as a what-if sees them. wire_processes.hpp has core/server and core/client
 /// behind these interfaces, and http_processes.hpp has core/node and core/holder.
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 struct Message {
     struct Call {
@@ -109,4 +109,4 @@ public:
 /// What an answer is about to do to the belief of its client.
 enum class Gain : std::uint8_t { Nothing, MoreTime, Grant };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

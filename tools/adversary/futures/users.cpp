@@ -5,21 +5,21 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::adversary::kinds {
+namespace lockstep::adversary::kinds {
 const Promise two_holders{Belief1, "two-holders",
                           "two applications can work under one lock at the same time",
                           "a client that relies on its lock for longer than the servers keep it"};
 const Promise token_does_not_rise{
     Lock2, "token-does-not-rise", "a resource cannot tell the new holder from an earlier one",
     "a token that is given out twice, or a grant that is reported after its end"};
-const Promise lock_taken_early{Grant1, "lock-taken-early", harms::ends_early,
+const Promise lock_taken_early{Grant1, "lock-taken-early", lockstep::kinds::harms::ends_early,
                                "servers that end a grant before the time that they have promised"};
 const Promise lock_lost_without_fault{
-    Live4, "lock-lost-without-fault", harms::unserved,
+    Live4, "lock-lost-without-fault", lockstep::kinds::harms::unserved,
     "a client whose renewals do not get through while it has many other calls"};
-}  // namespace lockstep::services::adversary::kinds
+}  // namespace lockstep::adversary::kinds
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 std::string lock_name(const scenario::Resolved& settings, std::size_t lock) {
     cite(properties::ListedLock(lock + 1));
@@ -175,4 +175,4 @@ void Users::check_alone(const User& user, std::size_t lock, bool is_new) {
                 cite(other.requests.at(lock).token), time_text(believes_until(other, lock)));
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

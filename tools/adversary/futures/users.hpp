@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// The scenario's locks come first. Then comes one that nobody keeps in a run, and then any number.
 std::string lock_name(const scenario::Resolved& settings, std::size_t lock);
@@ -96,4 +96,4 @@ private:
     Stage& stage_;
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 namespace {
 
 class WireServer final : public ServerProcess {
@@ -145,4 +145,4 @@ void WireClient::follow(LocalTime now, const client::Client* before) {
     effects_.clear();
 }
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

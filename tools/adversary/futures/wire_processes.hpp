@@ -6,7 +6,7 @@
 #include <map>
 #include <memory>
 
-namespace lockstep::services::adversary {
+namespace lockstep::adversary {
 
 /// Runs a copy of the server. `config` is for its next life.
 std::unique_ptr<ServerProcess> copy_of(const server::Server& server, server::Config config);
@@ -37,4 +37,4 @@ private:
     std::map<std::size_t, Duration> wishes_;  ///< these acquires wait for a session
 };
 
-}  // namespace lockstep::services::adversary
+}  // namespace lockstep::adversary

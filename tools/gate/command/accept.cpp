@@ -11,12 +11,12 @@
 #include <algorithm>
 #include <filesystem>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 namespace {
 
 namespace fs = std::filesystem;
-using harness::Replay;
-using harness::Repro;
+using repro::Replay;
+using repro::Repro;
 
 bool is_name(const std::string& name) {
     const auto good = [](char c) {
@@ -38,11 +38,10 @@ std::optional<Error> refuse(const Replay& replay, const std::string& file) {
         return Error{
             fmt::format(
                 "the repro now fails in another way: {}; fix this failure first, or shrink it",
-                to_string(replay.found.front())),
+                repro::to_string(replay.found.front())),
             file};
     if (replay.result == Replay::Result::InDoubt)
-        return Error{"the repro is inconclusive: " + harness::first_doubt_text(replay.outcome),
-                     file};
+        return Error{"the repro is inconclusive: " + repro::first_doubt_text(replay.outcome), file};
     if (replay.result == Replay::Result::NoLongerExercises)
         return Error{fmt::format("the repro no longer exercises its failure: {} missed its target; "
                                  "correct this fault",
@@ -54,7 +53,7 @@ std::optional<Error> refuse(const Replay& replay, const std::string& file) {
 /// Returns the nearest folder of regressions. A new one belongs at the top of the checkout, where
 /// each gate finds it.
 fs::path usual_folder() {
-    const auto folders = harness::paths_up_to_top(default_regressions);
+    const auto folders = paths_up_to_top(default_regressions);
     for (const fs::path& folder : folders)
         if (std::error_code code; fs::is_directory(folder, code)) return folder;
     return folders.back();
@@ -63,25 +62,25 @@ fs::path usual_folder() {
 }  // namespace
 
 ExitCode accept(const AcceptArguments& arguments) {
-    auto loaded = harness::load_repro(arguments.file);
-    if (!loaded) return bad_input(loaded.error());
+    auto loaded = repro::load_repro(arguments.file);
+    if (!loaded) return cli::bad_input(loaded.error());
     Repro& repro = loaded.value();
     std::string name =
         arguments.name.empty() ? fs::path(arguments.file).filename().string() : arguments.name;
     if (!name.ends_with(".toml")) name += ".toml";
     if (!is_name(name))
-        return bad_input(Error{
+        return cli::bad_input(Error{
             fmt::format("--name: found '{}'; expected letters, digits, dots, - and _", name), {}});
     const fs::path to = (arguments.to.empty() ? usual_folder() : fs::path(arguments.to)) / name;
     // Accepting a regression again writes it for this release.
     if (fs::exists(to) && !fs::equivalent(to, arguments.file))
-        return bad_input({"exists already; choose another --name", to.string()});
-    const Replay replay = harness::replay_any_seed(repro);
-    if (const auto error = refuse(replay, arguments.file)) return bad_input(*error);
+        return cli::bad_input({"exists already; choose another --name", to.string()});
+    const Replay replay = repro::replay_any_seed(repro);
+    if (const auto error = refuse(replay, arguments.file)) return cli::bad_input(*error);
     if (replay.retimed) repro.scenario = *replay.retimed;
     if (replay.result == Replay::Result::FailsAgain)
-        if (const std::string why = why_it_never_passes(repro, replay.outcome); !why.empty())
-            return bad_input(
+        if (const std::string why = repro::why_it_never_passes(repro, replay.outcome); !why.empty())
+            return cli::bad_input(
                 {fmt::format("every gate would fail with this repro, because {}; change that "
                              "setting, or add [[expect]] with violated = \"{}\" to keep the "
                              "failure as an example",
@@ -89,28 +88,28 @@ ExitCode accept(const AcceptArguments& arguments) {
                  arguments.file});
     if (!arguments.story.empty()) repro.scenario.story = arguments.story;
     if (repro.scenario.story.empty())
-        return bad_input({"has no story; describe the failure with --story", arguments.file});
+        return cli::bad_input({"has no story; describe the failure with --story", arguments.file});
     repro.scenario.name = scenario::name_of_file(name);
     // The bug may have been fixed since the repro was written. Then the old digest belongs to the
     // failing run.
     const auto original = repro.original;
-    repro = harness::make_repro(repro.scenario, replay.outcome, repro.fingerprint);
+    repro = repro::make_repro(repro.scenario, replay.outcome, repro.fingerprint);
     repro.original = original;
     std::error_code ignored;  // writing the file reports it
     fs::create_directories(to.parent_path(), ignored);
-    if (const auto error = posix::write_whole(to, to_toml(repro))) return bad_input(*error);
+    if (const auto error = posix::write_whole(to, repro::to_toml(repro)))
+        return cli::bad_input(*error);
     fmt::print("{}: accepted\n", to.string());
-    if (replay.result == Replay::Result::FailsAgain && !harness::is_intended(repro))
+    if (replay.result == Replay::Result::FailsAgain && !repro::is_intended(repro))
         fmt::print(
             "  the repro still fails ({}); tests and gates will fail until the bug is fixed\n",
-            to_string(repro.fingerprint));
+            repro::to_string(repro.fingerprint));
     else
-        fmt::print(
-            "  `{} gate{}` replays it from now on, and demands that it {}\n",
-            harness::program_name(),
-            arguments.to.empty() ? "" : " --regressions " + harness::shell_word(arguments.to),
-            harness::is_intended(repro) ? "fails, as its scenario intends" : "holds");
+        fmt::print("  `{} gate{}` replays it from now on, and demands that it {}\n",
+                   harness::program_name(),
+                   arguments.to.empty() ? "" : " --regressions " + text::shell_word(arguments.to),
+                   repro::is_intended(repro) ? "fails, as its scenario intends" : "holds");
     return ExitCode::AsExpected;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

@@ -11,7 +11,7 @@
 
 #include <unistd.h>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 
 Result<BatchFiles> BatchFiles::open(const std::string& json, const std::string& junit,
                                     const std::string& rates) {
@@ -19,7 +19,8 @@ Result<BatchFiles> BatchFiles::open(const std::string& json, const std::string& 
     files.json_ = {"--json", json};
     files.junit_ = {"--junit", junit};
     files.rates_ = {"--rates", rates};
-    if (auto error = check_outputs({&files.json_, &files.junit_, &files.rates_})) return *error;
+    if (auto error = cli::check_outputs({&files.json_, &files.junit_, &files.rates_}))
+        return *error;
     return files;
 }
 
@@ -28,7 +29,7 @@ void BatchFiles::name_subject(const harness::Batch& batch,
                               const properties::Design& design) {
     const auto ran = harness::those_that_ran(scenarios, batch.tallies);
     subject_ = harness::subject_and_client(ran);
-    design_ = harness::design_statements(ran, design);
+    design_ = design_statements(ran, design);
 }
 
 ExitCode BatchFiles::write(const harness::SettledBatch& batch, const std::string& build,
@@ -36,19 +37,19 @@ ExitCode BatchFiles::write(const harness::SettledBatch& batch, const std::string
     const bool wants_table =
         !json_.is_standard_output() && !junit_.is_standard_output() && !rates_.is_standard_output();
     // Write the files first, so that they are complete even if printing the table fails.
-    if (json_) json_.write(harness::batch_json(batch, {version_number(), build, plan_epoch}));
-    if (junit_) junit_.write(harness::batch_junit(batch));
-    if (rates_) rates_.write(harness::rates_text(harness::measured_rates(batch)));
-    harness::Verdict verdict = harness::verdict_of(batch);
-    if (!close_outputs({&json_, &junit_, &rates_}))
+    if (json_) json_.write(harness::batch_json(batch, {cli::version_number(), build, plan_epoch}));
+    if (junit_) junit_.write(batch_junit(batch));
+    if (rates_) rates_.write(rates_text(measured_rates(batch)));
+    harness::OverallVerdict verdict = harness::verdict_of(batch);
+    if (!cli::close_outputs({&json_, &junit_, &rates_}))
         verdict.add(harness::Status::Undecided, "a report was not written");
     if (!wants_table) return exit_code(verdict);
-    const harness::Printing how = harness::printing_for(STDOUT_FILENO, verbose);
+    const text::Printing how = text::printing_for(STDOUT_FILENO, verbose);
     fmt::print("{}", harness::batch_text(batch, how, subject_));
     for (const std::string& statement : design_)
-        fmt::print("{}{}\n", how.paint(harness::Tone::Warn, "design   "),
-                   harness::wrapped(statement, 9, how.width));
+        fmt::print("{}{}\n", how.paint(text::Tone::Warn, "design   "),
+                   text::wrapped(statement, 9, how.width));
     return exit_code(verdict);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 
 /// Writes the results of a batch to the files that --json, --junit and --rates name.
 class BatchFiles {
@@ -30,9 +30,9 @@ public:
 private:
     std::string subject_;
     std::vector<std::string> design_;
-    OutputFile json_;
-    OutputFile junit_;
-    OutputFile rates_;
+    cli::OutputFile json_;
+    cli::OutputFile junit_;
+    cli::OutputFile rates_;
 };
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

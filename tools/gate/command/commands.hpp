@@ -7,13 +7,13 @@
 #include <vector>
 
 /// The commands that run many seeds, and decide whether a change may pass.
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 
-void add_gate(CommandLine& line);
-void add_explore(CommandLine& line);
-void add_merge(CommandLine& line);
-void add_confirm(CommandLine& line);
-void add_accept(CommandLine& line);
+void add_gate(cli::CommandLine& line);
+void add_explore(cli::CommandLine& line);
+void add_merge(cli::CommandLine& line);
+void add_confirm(cli::CommandLine& line);
+void add_accept(cli::CommandLine& line);
 
 inline constexpr const char* default_regressions = "scenarios/regressions";
 
@@ -39,8 +39,8 @@ struct GateArguments {
     std::string summary;
     std::string out = ".lockstep/gate";
     std::vector<std::string> sets;
-    Origin scenarios_from = {};
-    Origin sets_from = {};
+    cli::Origin scenarios_from = {};
+    cli::Origin sets_from = {};
     bool reproduce_without_config = false;  ///< the command that reproduces a run needs --no-config
     std::string swarm_seeds = {};           ///< empty: the default, or none if `seeds` was chosen
     bool seeds_given = false;
@@ -72,8 +72,8 @@ struct ExploreArguments {
     std::string rates;               ///< file for the rates from which `gate` computes its minimums
     std::string shard;               ///< "2/4", "auto/4"; empty: read the environment
     std::vector<std::string> sets;
-    Origin scenarios_from = {};
-    Origin sets_from = {};
+    cli::Origin scenarios_from = {};
+    cli::Origin sets_from = {};
     bool reproduce_without_config = false;  ///< the command that reproduces a run needs --no-config
 };
 ExitCode explore(const ExploreArguments& arguments);
@@ -105,4 +105,4 @@ struct AcceptArguments {
 };
 ExitCode accept(const AcceptArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

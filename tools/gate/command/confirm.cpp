@@ -10,7 +10,7 @@
 
 #include <string>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 namespace {
 
 using harness::Outcome;
@@ -32,10 +32,10 @@ struct Confirmed {
     bool unfinished = false;
 };
 
-SeedResult judged(harness::Repro repro, std::uint64_t seed) {
+SeedResult judged(repro::Repro repro, std::uint64_t seed) {
     repro.seed = seed;
-    const harness::Replay replayed = harness::replay(repro);
-    using Result = harness::Replay::Result;
+    const repro::Replay replayed = repro::replay(repro);
+    using Result = repro::Replay::Result;
     switch (replayed.result) {
         case Result::FailsAgain:
             return SeedResult::Again;
@@ -48,14 +48,15 @@ SeedResult judged(harness::Repro repro, std::uint64_t seed) {
         case Result::Held:
             break;
     }
-    return harness::failed_at(replayed.outcome, repro.fingerprint, true) ? SeedResult::Excused
-                                                                         : SeedResult::Held;
+    return repro::failed_at(replayed.outcome, repro.fingerprint, true) ? SeedResult::Excused
+                                                                       : SeedResult::Held;
 }
 
 /// For a run that has ended its worker.
-SeedResult judged_crash(const harness::Repro& repro, const Outcome& crash) {
-    return covers(repro.fingerprint, harness::fingerprints(crash).front()) ? SeedResult::Again
-                                                                           : SeedResult::Otherwise;
+SeedResult judged_crash(const repro::Repro& repro, const Outcome& crash) {
+    return repro::covers(repro.fingerprint, repro::fingerprints(crash).front())
+               ? SeedResult::Again
+               : SeedResult::Otherwise;
 }
 
 void count(SeedResult result, Confirmed& all) {
@@ -68,14 +69,14 @@ void count(SeedResult result, Confirmed& all) {
 }
 
 /// Counts the repro's own seed only if `own` is true.
-Confirmed run_seeds(const harness::Repro& repro, std::uint64_t first, std::uint64_t seeds,
+Confirmed run_seeds(const repro::Repro& repro, std::uint64_t first, std::uint64_t seeds,
                     unsigned jobs, bool own) {
     harness::ExplorePlan plan;
     plan.first_seed = first;
     plan.seeds = seeds;
     plan.jobs = jobs;
     Confirmed all;
-    Progress progress("confirm");
+    cli::Progress progress("confirm");
     const auto exploration = harness::run_jobs<SeedResult>(
         plan, [&](std::size_t, std::uint64_t seed) { return judged(repro, seed); },
         [&](std::size_t, const harness::JobResult<SeedResult>& result) {
@@ -87,12 +88,12 @@ Confirmed run_seeds(const harness::Repro& repro, std::uint64_t first, std::uint6
     return all;
 }
 
-std::string why_not_counted(const harness::Repro& repro) {
+std::string why_not_counted(const repro::Repro& repro) {
     return repro.needs_grant ? "a fault hit nobody or no client got the lock"
                              : "a fault hit nobody";
 }
 
-std::string own_text(const harness::Repro& repro, const Confirmed& own) {
+std::string own_text(const repro::Repro& repro, const Confirmed& own) {
     if (own.runs == 0) return "gave no result";
     if (own.again > 0) return "fails for this reason";
     if (own.otherwise > 0) return "fails for another reason";
@@ -101,46 +102,46 @@ std::string own_text(const harness::Repro& repro, const Confirmed& own) {
     return own.missed > 0 ? "does not fail, but " + why_not_counted(repro) : "does not fail";
 }
 
-void print(const harness::Repro& repro, const Confirmed& own, const Confirmed& others,
+void print(const repro::Repro& repro, const Confirmed& own, const Confirmed& others,
            const ConfirmArguments& arguments) {
     const std::uint64_t seeds = arguments.seeds;
-    fmt::print("{}\n", to_string(repro.fingerprint));
+    fmt::print("{}\n", repro::to_string(repro.fingerprint));
     fmt::print("before: failed with seed {}, as the repro says (program {})\n",
                repro.digest_seed.value_or(repro.seed),
                repro.build.empty() ? "unknown" : repro.build);
-    if (!arguments.sets.empty()) fmt::print("tried:  {}\n", sets_text(arguments.sets));
+    if (!arguments.sets.empty()) fmt::print("tried:  {}\n", cli::sets_text(arguments.sets));
     fmt::print("now:    seed {} {}\n", repro.seed, own_text(repro, own));
     if (others.runs == 0) return;
-    fmt::print("        {} of {} other seeds fail for this reason\n",
-               harness::grouped(others.again), harness::grouped(others.runs));
+    fmt::print("        {} of {} other seeds fail for this reason\n", text::grouped(others.again),
+               text::grouped(others.runs));
     if (others.otherwise > 0)
-        fmt::print("        {} fail for another reason\n", harness::grouped(others.otherwise));
+        fmt::print("        {} fail for another reason\n", text::grouped(others.otherwise));
     if (others.missed > 0)
         fmt::print("        {} do not fail, but {}: these runs do not count\n",
-                   harness::grouped(others.missed), why_not_counted(repro));
+                   text::grouped(others.missed), why_not_counted(repro));
     if (others.excused > 0)
         fmt::print("        {} have the failure, but with an excuse\n",
-                   harness::grouped(others.excused));
+                   text::grouped(others.excused));
     const std::uint64_t telling = others.runs - others.missed;
     if (others.doubtful > 0)
-        fmt::print("        {} are inconclusive\n", harness::grouped(others.doubtful));
+        fmt::print("        {} are inconclusive\n", text::grouped(others.doubtful));
     else if (others.excused > 0)
         fmt::print("        the failure rate is unknown\n");
     else if (telling > 0)
         fmt::print("        the failure rate is at most {:.3g}%, with 95% confidence\n",
-                   harness::rate_at_most(others.again, telling, doubt) * 100);
+                   rate_at_most(others.again, telling, doubt) * 100);
     else
         fmt::print("        the failure rate is unknown; {}\n",
                    arguments.sets.empty() ? "edit the repro so that its faults hit somebody"
                                           : "`replay` with the same --set says what is missing");
     if (others.runs < seeds)
-        fmt::print("undecided: only {} of {} runs gave a result\n", harness::grouped(others.runs),
-                   harness::grouped(seeds));
+        fmt::print("undecided: only {} of {} runs gave a result\n", text::grouped(others.runs),
+                   text::grouped(seeds));
 }
 
 /// Each text is a last line for the command.
-harness::Verdict verdict_of(const Confirmed& own, const Confirmed& others) {
-    harness::Verdict verdict;
+harness::OverallVerdict verdict_of(const Confirmed& own, const Confirmed& others) {
+    harness::OverallVerdict verdict;
     verdict.add(Status::Passed, "PASSED");
     if (own.again + own.otherwise + others.again + others.otherwise > 0)
         verdict.add(
@@ -163,12 +164,13 @@ harness::Verdict verdict_of(const Confirmed& own, const Confirmed& others) {
 }  // namespace
 
 ExitCode confirm(const ConfirmArguments& arguments) {
-    if (const auto fits = check_seeds(1, arguments.seeds); !fits) return bad_input(fits.error());
-    const auto loaded = harness::load_repro(arguments.repro, arguments.sets);
-    if (!loaded) return bad_input(loaded.error());
-    const harness::Repro& repro = loaded.value();
-    warn_of_unused({&repro.scenario, 1}, arguments.sets);
-    const auto jobs = jobs_of(arguments.jobs);
+    if (const auto fits = cli::check_seeds(1, arguments.seeds); !fits)
+        return cli::bad_input(fits.error());
+    const auto loaded = repro::load_repro(arguments.repro, arguments.sets);
+    if (!loaded) return cli::bad_input(loaded.error());
+    const repro::Repro& repro = loaded.value();
+    cli::warn_of_unused({&repro.scenario, 1}, arguments.sets);
+    const auto jobs = cli::jobs_of(arguments.jobs);
     // Do not count the repro's own seed: it was chosen because it fails, so it would distort the
     // rate.
     const bool among = repro.seed >= 1 && repro.seed <= arguments.seeds;
@@ -177,15 +179,15 @@ ExitCode confirm(const ConfirmArguments& arguments) {
     if (!own.unfinished)
         others = run_seeds(repro, 1, arguments.seeds + (among ? 1 : 0), jobs, false);
     print(repro, own, others, arguments);
-    const harness::Verdict verdict = verdict_of(own, others);
+    const harness::OverallVerdict verdict = verdict_of(own, others);
     const Status status = verdict.status();
     if (!arguments.sets.empty() && (status == Status::Passed || status == Status::Undecided))
         fmt::print("These runs have only the repro's faults. Also try the original scenario{}\n",
                    repro.original
-                       ? ": " + harness::original_command(*repro.original, "gate", arguments.sets)
+                       ? ": " + repro::original_command(*repro.original, "gate", arguments.sets)
                        : ".");
     fmt::print("{}\n", verdict.texts(status).front());
     return exit_code(verdict);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

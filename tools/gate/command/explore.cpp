@@ -25,7 +25,7 @@
 #include <optional>
 #include <unistd.h>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 namespace {
 
 using harness::ExploreStore;
@@ -61,13 +61,13 @@ Result<harness::ExplorePlan> plan_of(const ExploreArguments& arguments, std::siz
     plan.first_seed = part.first;
     plan.seeds = part.count;
     plan.repeat_crashes = true;
-    plan.jobs = jobs_of(arguments.jobs);
+    plan.jobs = cli::jobs_of(arguments.jobs);
     if (!arguments.budget.empty()) {
-        const auto budget = parse_wall_time("--budget", arguments.budget);
+        const auto budget = cli::parse_wall_time("--budget", arguments.budget);
         if (!budget) return budget.error();
         plan.budget = budget.value();
     }
-    const auto watchdog = parse_wall_time("--watchdog", arguments.watchdog);
+    const auto watchdog = cli::parse_wall_time("--watchdog", arguments.watchdog);
     if (!watchdog) return watchdog.error();
     plan.watchdog = watchdog.value();
     return plan;
@@ -102,15 +102,14 @@ Result<ExploreStore::Opened> open_store(const ExploreArguments& arguments,
     auto opened = ExploreStore::open(directory, identity_of(arguments, scenarios, batch.shard),
                                      encode(about));
     if (opened && !opened.value().note.empty())
-        fmt::print(stderr, "explore: {} ({})\n", opened.value().note,
-                   harness::printable(directory));
+        fmt::print(stderr, "explore: {} ({})\n", opened.value().note, text::printable(directory));
     return opened;
 }
 
 harness::Batch empty_batch(const ExploreArguments& arguments,
                            const std::vector<scenario::Scenario>& scenarios) {
     harness::Batch batch;
-    for (const std::string& name : names_of(arguments.scenarios, scenarios)) {
+    for (const std::string& name : cli::names_of(arguments.scenarios, scenarios)) {
         const scenario::Scenario& one = scenarios[batch.tallies.size()];
         batch.repeats.push_back({name, arguments.sets, arguments.reproduce_without_config});
         batch.tallies.emplace_back(
@@ -129,38 +128,38 @@ void say_trouble(const ExploreStore* store, const ExploreArguments& arguments, b
     fmt::print(stderr,
                "explore: {}: {}. The exploration continues, but stores no more results. To use\n"
                "those stored so far, free some space and run the same command again.\n",
-               harness::printable(arguments.out), store->trouble());
+               text::printable(arguments.out), store->trouble());
 }
 
 }  // namespace
 
 ExitCode explore(const ExploreArguments& arguments) {
-    if (const auto fits = check_seeds(arguments.first_seed, arguments.seeds); !fits)
-        return bad_input(fits.error());
-    const auto loaded = load_scenarios(
+    if (const auto fits = cli::check_seeds(arguments.first_seed, arguments.seeds); !fits)
+        return cli::bad_input(fits.error());
+    const auto loaded = cli::load_scenarios(
         {arguments.scenarios, arguments.sets, arguments.scenarios_from, arguments.sets_from});
-    if (!loaded) return bad_input(loaded.error());
+    if (!loaded) return cli::bad_input(loaded.error());
     const auto& scenarios = loaded.value();
-    const auto shard = shard_of("explore", arguments.shard, arguments.seeds);
-    if (!shard) return bad_input(shard.error());
+    const auto shard = cli::shard_of("explore", arguments.shard, arguments.seeds);
+    if (!shard) return cli::bad_input(shard.error());
     auto planned = plan_of(arguments, scenarios.size(), shard.value());
-    if (!planned) return bad_input(planned.error());
+    if (!planned) return cli::bad_input(planned.error());
     harness::ExplorePlan plan = planned.value();
     harness::Batch batch = empty_batch(arguments, scenarios);
     batch.shard = shard.value();
     auto files = BatchFiles::open(arguments.json, arguments.junit, arguments.rates);
-    if (!files) return bad_input(files.error());
+    if (!files) return cli::bad_input(files.error());
     const bool is_quiet = arguments.json == "-" || arguments.junit == "-" || arguments.rates == "-";
-    warn_of_unused(scenarios, arguments.sets, is_quiet ? stderr : stdout);
+    cli::warn_of_unused(scenarios, arguments.sets, is_quiet ? stderr : stdout);
     auto opened = open_store(arguments, scenarios, batch);
-    if (!opened) return bad_input(opened.error());
+    if (!opened) return cli::bad_input(opened.error());
     plan.store = opened.value().store.get();
 
     const auto begin = std::chrono::steady_clock::now();
     const std::chrono::milliseconds budget = plan.budget;
     plan.budget -= budget * percent_for_demands / 100;
 
-    Progress progress;
+    cli::Progress progress;
     bool said = false;
     bool failed = false;
     bool has_stray_crash = false;
@@ -219,4 +218,4 @@ ExitCode explore(const ExploreArguments& arguments) {
     return code;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

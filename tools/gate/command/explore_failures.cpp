@@ -24,12 +24,12 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 namespace {
 
 using harness::Failure;
-using harness::Fingerprint;
 using harness::Tally;
+using repro::Fingerprint;
 
 /// Explains at most this many kinds of failures. The others get a repro that is not shrunk, because
 /// a broken build can fail in very many ways.
@@ -46,11 +46,11 @@ struct Kind {
     /// How many runs failed in this way. A violation counts only the runs that were examined. Zero
     /// if they were not counted.
     std::uint64_t failed = 0;
-    bool leads = false;  ///< it is the harness::leading_name() of that seed's run
+    bool leads = false;  ///< it is the repro::leading_name() of that seed's run
 };
 
 std::string name_without_cause(const Fingerprint& why) {
-    return to_string(Fingerprint{why.property, why.kind});
+    return repro::to_string(Fingerprint{why.property, why.kind});
 }
 
 /// Returns how many failures of each scenario to examine.
@@ -71,7 +71,7 @@ struct Kinds {
 Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario>& scenarios,
                unsigned jobs) {
     const std::size_t of_each = examined_of_each(batch);
-    std::vector<harness::FailedRun> runs;
+    std::vector<repro::FailedRun> runs;
     std::vector<std::size_t> subjects;
     for (std::size_t i = 0; i < scenarios.size(); ++i) {
         for (const Failure* failure : harness::varied_failures(batch.tallies[i], of_each)) {
@@ -79,9 +79,9 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
             subjects.push_back(i);
         }
     }
-    Progress progress("causes");
+    cli::Progress progress("causes");
     const auto found =
-        harness::examine(runs, jobs, [&](const harness::ExploreProgress& p) { progress.show(p); });
+        repro::examine(runs, jobs, [&](const harness::ExploreProgress& p) { progress.show(p); });
     progress.finish();
     std::vector<Kind> kinds;
     for (std::size_t i = 0; i < runs.size(); ++i)
@@ -90,7 +90,7 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
                 return kind.subject == subjects[i] && kind.why == why;
             });
             const Kind one{subjects[i], runs[i].failure->seed, why, 1,
-                           harness::leading_name(*runs[i].failure) == name_without_cause(why)};
+                           repro::leading_name(*runs[i].failure) == name_without_cause(why)};
             if (same == kinds.end()) {
                 kinds.push_back(one);
                 continue;
@@ -102,7 +102,7 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
     std::size_t examined = runs.size();
     for (Kind& kind : kinds)
         for (const harness::FailureKind& counted : kinds_by_name(batch.tallies[kind.subject]))
-            if (!kind.why.property && counted.names == std::vector{to_string(kind.why)})
+            if (!kind.why.property && counted.names == std::vector{repro::to_string(kind.why)})
                 examined += counted.runs - std::exchange(kind.failed, counted.runs);
     std::stable_sort(kinds.begin(), kinds.end(), [](const Kind& a, const Kind& b) {
         return a.subject != b.subject ? a.subject < b.subject : a.failed > b.failed;
@@ -115,12 +115,12 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
 Kinds examples_of(std::vector<harness::BatchKind> all, const harness::Batch& batch,
                   const std::vector<scenario::Scenario>& scenarios, unsigned jobs) {
     const auto leads = [](const harness::BatchKind& kind) {
-        return harness::leading_name(*kind.example) == kind.name;
+        return repro::leading_name(*kind.example) == kind.name;
     };
     for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject)
         for (const Failure& failure : batch.tallies[subject].failures()) {
             const auto kind =
-                std::ranges::find(all, harness::leading_name(failure), &harness::BatchKind::name);
+                std::ranges::find(all, repro::leading_name(failure), &harness::BatchKind::name);
             if (kind == all.end() || leads(*kind)) continue;
             kind->subject = subject;
             kind->example = &failure;
@@ -128,10 +128,10 @@ Kinds examples_of(std::vector<harness::BatchKind> all, const harness::Batch& bat
     std::erase_if(all, [&](const harness::BatchKind& kind) {
         return !kind.comes_first && !leads(kind) && !kind.name.starts_with("end/");
     });
-    std::vector<harness::FailedRun> runs;
+    std::vector<repro::FailedRun> runs;
     for (const harness::BatchKind& kind : all)
         runs.push_back({&scenarios[kind.subject], kind.example});
-    const auto found = harness::examine(runs, jobs);
+    const auto found = repro::examine(runs, jobs);
     Kinds kinds{{}, runs.size()};
     for (std::size_t i = 0; i < runs.size(); ++i)
         for (const Fingerprint& why : found[i])
@@ -142,23 +142,24 @@ Kinds examples_of(std::vector<harness::BatchKind> all, const harness::Batch& bat
 
 /// Lists the kinds of failures with their causes.
 std::string list_of(const Kinds& kinds, const harness::Batch& batch) {
-    using Align = harness::Table::Align;
-    harness::Table table({Align::Left, Align::Right, Align::Right, Align::Left, Align::Left});
+    using Align = text::Table::Align;
+    text::Table table({Align::Left, Align::Right, Align::Right, Align::Left, Align::Left});
     table.row({{"scenario"}, {"runs"}, {"seed"}, {"failure"}, {"cause"}});
     for (const Kind& kind : kinds.all) {
         const auto& [property, name, cause] = kind.why;
         table.row({{batch.tallies[kind.subject].scenario()},
-                   {harness::grouped(kind.failed)},
+                   {text::grouped(kind.failed)},
                    {fmt::format("{}", kind.seed)},
                    {property ? std::string(properties::code_of(*property)) : name},
-                   {cause ? fmt::format("{}: {}", to_string(*cause), meaning(*cause)) : ""}});
+                   {cause ? fmt::format("{}: {}", repro::to_string(*cause), repro::meaning(*cause))
+                          : ""}});
     }
     std::string text =
-        table.text(harness::paint_for(STDOUT_FILENO), "  ", harness::width_for(STDOUT_FILENO));
+        table.text(text::paint_for(STDOUT_FILENO), "  ", text::width_for(STDOUT_FILENO));
     const std::uint64_t failed = totals(batch).failed;
     if (kinds.examined < failed)
         text += fmt::format("  only {} of {} failed runs were examined\n",
-                            harness::grouped(kinds.examined), harness::grouped(failed));
+                            text::grouped(kinds.examined), text::grouped(failed));
     return text;
 }
 
@@ -171,35 +172,34 @@ std::string folder_of(const ExploreArguments& arguments) {
 std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
                  const scenario::Scenario& scenario, const Kind& kind, bool shrinks, bool is_first,
                  const std::set<std::string>& told_before) {
-    const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
-    ShrinkProgress progress;
-    harness::ShrinkOptions options;
+    const auto shrink_for = cli::parse_wall_time("--shrink-for", arguments.shrink_for);
+    repro::command::ShrinkProgress progress;
+    repro::ShrinkOptions options;
     // A repro needs fixed values even without shrinking, so the shrinker runs in any case.
     options.budget = shrinks && shrink_for ? shrink_for.value() : std::chrono::milliseconds(1);
     options.stop = harness::StopSignals::caught;
-    options.on_progress = [&](const harness::ShrinkProgress& p) { progress.show(p); };
+    options.on_progress = [&](const repro::ShrinkProgress& p) { progress.show(p); };
     const Tally& tally = batch.tallies[kind.subject];
     const bool all_examined =
         kind.failed > 0 && (!kind.why.property || tally.failed() <= examined_of_each(batch));
     const auto control = harness::control_with(kind.why.property, scenario, kind.seed);
-    const harness::FailureToTell failure{control ? &control->scenario : &scenario,
-                                         batch.repeats[kind.subject],
-                                         kind.seed,
-                                         kind.why,
-                                         all_examined ? tally.runs() : 0,
-                                         kind.failed};
-    auto told = harness::shrink_and_explain(failure, options);
+    const repro::FailureToTell failure{control ? &control->scenario : &scenario,
+                                       batch.repeats[kind.subject],
+                                       kind.seed,
+                                       kind.why,
+                                       all_examined ? tally.runs() : 0,
+                                       kind.failed};
+    auto told = repro::shrink_and_explain(failure, options);
     progress.finish();
     if (control) told.facts.control = control_text(*control);
     if (!arguments.no_out) {
-        const auto path =
-            harness::keep_repro(told.repro, folder_of(arguments),
-                                harness::repro_name(scenario.name, kind.why, kind.seed));
+        const auto path = repro::keep_repro(told.repro, folder_of(arguments),
+                                            repro::repro_name(scenario.name, kind.why, kind.seed));
         if (path && !shrinks)
-            fmt::print("not shrunk: {} in {}\n", to_string(kind.why),
-                       harness::printable(path.value()));
+            fmt::print("not shrunk: {} in {}\n", repro::to_string(kind.why),
+                       text::printable(path.value()));
         else if (path)
-            harness::tell_where(told.facts, path.value(), told.repro.seed);
+            repro::tell_where(told.facts, path.value(), told.repro.seed);
         else
             fmt::print(stderr, "explore: {}: {}\n", path.error().file, path.error().message);
     }
@@ -210,7 +210,7 @@ std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
                    tally.scenario(), kind.seed, bug);
         return bug;
     }
-    if (told.facts.story_again.empty()) harness::tell_without_repro(failure, told);
+    if (told.facts.story_again.empty()) repro::tell_without_repro(failure, told);
     if (!is_first && !arguments.verbose) {
         told.facts.explanation.story.clear();
         told.facts.before_end.story.clear();
@@ -218,17 +218,17 @@ std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
                                   &told.facts.keep, &told.facts.never_passes})
             line->clear();
     }
-    if (arguments.verbose) harness::tell_whole_story(told.facts);
-    fmt::print("\n{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
-                                               harness::width_for(STDOUT_FILENO)));
+    if (arguments.verbose) repro::tell_whole_story(told.facts);
+    fmt::print("\n{}", repro::failure_report(told.facts, text::paint_for(STDOUT_FILENO),
+                                             text::width_for(STDOUT_FILENO)));
     return bug;
 }
 
 /// Returns each fingerprint once. Those to explain come first.
 std::vector<const Kind*> distinct_kinds(const std::vector<Kind>& kinds) {
-    std::vector<harness::Explainable> candidates;
+    std::vector<repro::Explainable> candidates;
     for (const Kind& kind : kinds) candidates.push_back({kind.why, kind.leads});
-    return mapped(harness::order_of_explaining(candidates, kinds_told),
+    return mapped(repro::order_of_explaining(candidates, kinds_told),
                   [&](std::size_t i) { return &kinds[i]; });
 }
 
@@ -239,8 +239,8 @@ void tell_failures(const ExploreArguments& arguments, const harness::Batch& batc
     const harness::StopSignals signals;
     const auto by_name = harness::kinds_in(batch);
     const bool many = harness::are_many(by_name, batch);  // then they have been listed
-    const Kinds found = many ? examples_of(by_name, batch, scenarios, jobs_of(arguments.jobs))
-                             : kinds_of(batch, scenarios, jobs_of(arguments.jobs));
+    const Kinds found = many ? examples_of(by_name, batch, scenarios, cli::jobs_of(arguments.jobs))
+                             : kinds_of(batch, scenarios, cli::jobs_of(arguments.jobs));
     if (!many && found.all.size() > 1) fmt::print("\n{}", list_of(found, batch));
     const std::vector<const Kind*> kinds = distinct_kinds(found.all);
     std::size_t shrunk = kinds_told;
@@ -261,4 +261,4 @@ void tell_failures(const ExploreArguments& arguments, const harness::Batch& batc
     }
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 
 /// Finds out why runs failed, and lists the kinds of failures with their causes. Then shrinks and
 /// explains one failure of each kind. Prints the reports and writes the repros to the folder of the
@@ -14,4 +14,4 @@ namespace lockstep::cli {
 void tell_failures(const ExploreArguments& arguments, const harness::Batch& batch,
                    const std::vector<scenario::Scenario>& scenarios);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

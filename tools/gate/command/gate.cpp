@@ -41,7 +41,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 namespace {
 
 namespace fs = std::filesystem;
@@ -66,7 +66,7 @@ std::string variable(const char* name) {
 }
 
 /// Returns the current date (UTC). Nothing else in the program reads the date.
-harness::Day today() {
+Day today() {
     const std::time_t now = std::time(nullptr);
     std::tm date{};
     ::gmtime_r(&now, &date);
@@ -83,25 +83,25 @@ SeedBase base_of(const GateArguments& arguments) {
     if (!arguments.base.empty()) return {arguments.base, "--base"};
     for (const char* commit : {"GITHUB_SHA", "CI_COMMIT_SHA"})
         if (auto value = variable(commit); !value.empty()) return {value, commit};
-    if (auto commit = harness::commit_of("."); !commit.empty()) return {commit, "git"};
+    if (auto commit = commit_of("."); !commit.empty()) return {commit, "git"};
     return {"lockstep", "nothing"};
 }
 
 /// Another machine has the same checkout, but in another place. So this makes the path of a
 /// scenario file in the checkout relative. Returns what else a command with that file needs.
 std::string make_portable(harness::Repeat& repeat) {
-    if (path_of(repeat.scenario).empty()) return "";
+    if (cli::path_of(repeat.scenario).empty()) return "";
     std::error_code code;
     const fs::path here = fs::current_path(code);
     const fs::path given = here / repeat.scenario;
     const fs::path file = fs::weakly_canonical(given.parent_path(), code) / given.filename();
-    const auto checkout = harness::checkout_of(".");
+    const auto checkout = checkout_of(".");
     const fs::path inside = file.lexically_relative(checkout.value_or(here));
     if (code || inside.empty() || *inside.begin() == "..")
         return fmt::format("on another machine, `reproduce` needs a copy of {}", repeat.scenario);
     if (fs::path(repeat.scenario).is_absolute()) {
         repeat.scenario = file.lexically_relative(here).string();
-        if (path_of(repeat.scenario).empty()) repeat.scenario.insert(0, "./");
+        if (cli::path_of(repeat.scenario).empty()) repeat.scenario.insert(0, "./");
     }
     if (!checkout || *checkout == here) return "";
     return fmt::format("type `reproduce` in the folder {} of the checkout",
@@ -110,7 +110,7 @@ std::string make_portable(harness::Repeat& repeat) {
 
 /// Adds to `needs` if commands name this program by a path that only this machine may have.
 std::string with_place_of_program(const std::string& needs) {
-    const std::string word = harness::program_word(harness::program_name());
+    const std::string word = text::program_word(harness::program_name());
     if (!word.starts_with('/') && !word.starts_with("'/")) return needs;
     return fmt::format("{}{}on another machine, replace {} by your copy of the same version", needs,
                        needs.empty() ? "" : "; ", word);
@@ -125,19 +125,19 @@ Result<std::uint64_t> share_of(const std::string& text) {
     return static_cast<std::uint64_t>(share.value);
 }
 
-Result<std::vector<harness::Rate>> rates_of(const GateArguments& arguments) {
+Result<std::vector<Rate>> rates_of(const GateArguments& arguments) {
     if (arguments.rates.empty()) {
         // The catalogue's rates are valid only for the service `raft` and for unchanged scenarios
         // of the catalogue. They name the scenarios as the catalogue does.
-        const auto is_path = [](const std::string& name) { return !path_of(name).empty(); };
+        const auto is_path = [](const std::string& name) { return !cli::path_of(name).empty(); };
         if (!harness::tests_only_lockstep() || !arguments.sets.empty() ||
-            std::ranges::any_of(or_catalogue(arguments.scenarios), is_path))
-            return std::vector<harness::Rate>();
-        return harness::parse_rates(harness::catalogue_rates(), "the rates of the catalogue");
+            std::ranges::any_of(cli::or_catalogue(arguments.scenarios), is_path))
+            return std::vector<Rate>();
+        return parse_rates(catalogue_rates(), "the rates of the catalogue");
     }
-    const auto text = read_file("--rates", arguments.rates);
+    const auto text = cli::read_file("--rates", arguments.rates);
     if (!text) return text.error();
-    return harness::parse_rates(text.value(), arguments.rates);
+    return parse_rates(text.value(), arguments.rates);
 }
 
 std::uint64_t number_or(const std::string& given, std::uint64_t otherwise) {
@@ -150,14 +150,14 @@ bool has_usual_seeds(const GateArguments& arguments) {
 }
 
 std::vector<std::string> names_of_default_gate(const GateArguments& arguments) {
-    std::vector<std::string> names = or_catalogue({});
+    std::vector<std::string> names = cli::or_catalogue({});
     if (number_or(arguments.adversary_seeds, has_usual_seeds(arguments) ? 1 : 0) > 0)
         for (const harness::CatalogueFile& file : harness::embedded_files("adversaries"))
             names.emplace_back(file.name);
     return names;
 }
 
-void choose_seeds(const GateArguments& arguments, harness::GatePlan& plan) {
+void choose_seeds(const GateArguments& arguments, GatePlan& plan) {
     const bool usual = has_usual_seeds(arguments);
     const bool few = usual && arguments.scenarios.empty() && harness::own_workers().empty();
     const bool usual_corpus = !arguments.corpus_given && arguments.corpus == GateArguments().corpus;
@@ -172,18 +172,18 @@ void choose_seeds(const GateArguments& arguments, harness::GatePlan& plan) {
         number_or(arguments.min_random_runs, usual ? usual_random_runs(plan) : 0);
 }
 
-Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
-    harness::GatePlan plan;
+Result<GatePlan> plan_of(const GateArguments& arguments) {
+    GatePlan plan;
     plan.whole_catalogue =
         arguments.scenarios.empty() && arguments.sets.empty() && harness::tests_only_lockstep();
     plan.has_names = !arguments.scenarios.empty();
     const std::vector<std::string> names =
         plan.whole_catalogue ? names_of_default_gate(arguments) : arguments.scenarios;
     auto scenarios =
-        load_scenarios({names, arguments.sets, arguments.scenarios_from, arguments.sets_from});
+        cli::load_scenarios({names, arguments.sets, arguments.scenarios_from, arguments.sets_from});
     if (!scenarios) return scenarios.error();
     plan.scenarios = std::move(scenarios).value();
-    for (const auto& name : names_of(names, plan.scenarios))
+    for (const auto& name : cli::names_of(names, plan.scenarios))
         plan.repeats.push_back({name, arguments.sets, arguments.reproduce_without_config});
     choose_seeds(arguments, plan);
     if (plan.min_seeds > plan.seeds)
@@ -193,16 +193,16 @@ Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
     for (const std::uint64_t seeds :
          {plan.corpus, plan.seeds, plan.swarm_seeds, plan.adversary_seeds})
         if (seeds > 0)
-            if (const auto fits = check_seeds(1, seeds); !fits) return fits.error();
+            if (const auto fits = cli::check_seeds(1, seeds); !fits) return fits.error();
     if (plan.corpus + plan.seeds == 0)
         return Error{"--seeds, --corpus: both are 0; expected at least one seed", {}};
-    const auto budget = parse_wall_time("--budget", arguments.budget);
+    const auto budget = cli::parse_wall_time("--budget", arguments.budget);
     if (!budget) return budget.error();
     plan.budget = budget.value();
     const auto share = share_of(arguments.twice);
     if (!share) return share.error();
     plan.twice_ppm = share.value();
-    plan.jobs = jobs_of(arguments.jobs);
+    plan.jobs = cli::jobs_of(arguments.jobs);
     plan.pr = arguments.pr;
     return plan;
 }
@@ -211,16 +211,16 @@ Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
 std::vector<std::string> given_or_found(const std::string& given, const char* by_default) {
     if (!given.empty()) return {given};
     std::vector<std::string> found;
-    for (const fs::path& path : harness::paths_up_to_top(by_default))
+    for (const fs::path& path : paths_up_to_top(by_default))
         if (std::error_code code; fs::exists(path, code)) found.push_back(path.string());
     return found;
 }
 
 /// Everything that is read before the first run starts.
 struct Inputs {
-    harness::GatePlan plan;
-    std::vector<harness::KnownFailure> known;
-    std::vector<harness::RegressionFile> regressions;
+    GatePlan plan;
+    std::vector<KnownFailure> known;
+    std::vector<RegressionFile> regressions;
     std::string regressions_note;
     std::chrono::milliseconds shrink_for{0};
     std::string base_from;
@@ -241,7 +241,7 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
     if (!rates) return rates.error();
     in.plan.rates = std::move(rates).value();
     if (const auto files = given_or_found(arguments.known, default_known); !files.empty()) {
-        auto known = harness::load_known(files.front());
+        auto known = load_known(files.front());
         if (!known) return known.error();
         in.known = std::move(known).value();
     }
@@ -251,21 +251,20 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
             "--mixed-runs " +
                 arguments.mixed_runs,
             {}};
-    in.plan.every_failure_blocks = harness::known_of_base(in.known, "").empty() &&
-                                   (!arguments.pr || arguments.baseline.empty());
-    in.plan.causes_decide = std::ranges::any_of(in.known, [](const harness::KnownFailure& known) {
-        return known.fingerprint.cause.has_value();
-    });
+    in.plan.every_failure_blocks =
+        known_of_base(in.known, "").empty() && (!arguments.pr || arguments.baseline.empty());
+    in.plan.causes_decide = std::ranges::any_of(
+        in.known, [](const KnownFailure& known) { return known.fingerprint.cause.has_value(); });
     // A folder of regressions must not hide one that is further up.
     const auto folders = given_or_found(arguments.regressions, default_regressions);
     in.regressions_note = folders.empty() ? fmt::format("none: there is no {}", default_regressions)
                                           : fmt::format("none in {}", joined(folders));
     for (const std::string& folder : folders) {
-        auto files = harness::load_regressions(folder);
+        auto files = load_regressions(folder);
         if (!files) return files.error();
         std::ranges::move(files.value(), std::back_inserter(in.regressions));
     }
-    const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
+    const auto shrink_for = cli::parse_wall_time("--shrink-for", arguments.shrink_for);
     if (!shrink_for) return shrink_for.error();
     in.shrink_for = shrink_for.value();
     std::error_code code;
@@ -279,32 +278,30 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
 }
 
 /// Prints what the gate does with a failure after all runs have finished.
-void say(const std::string& what, const std::string& scenario,
-         const harness::GateFailure& failure) {
-    fmt::print(stderr, "gate: {} {} seed {}\n", what, harness::printable(scenario), failure.seed);
+void say(const std::string& what, const std::string& scenario, const GateFailure& failure) {
+    fmt::print(stderr, "gate: {} {} seed {}\n", what, text::printable(scenario), failure.seed);
 }
 
-bool out_of_budget(const harness::GatePlan& plan, GateTime begin) {
+bool out_of_budget(const GatePlan& plan, GateTime begin) {
     return plan.budget.count() > 0 && std::chrono::steady_clock::now() >= begin + plan.budget;
 }
 
 /// Shortens a time limit to what is left of the budget. Zero means "no limit".
-std::chrono::milliseconds within_budget(std::chrono::milliseconds limit,
-                                        const harness::GatePlan& plan, GateTime begin) {
-    const auto left = harness::time_left(plan, begin);
+std::chrono::milliseconds within_budget(std::chrono::milliseconds limit, const GatePlan& plan,
+                                        GateTime begin) {
+    const auto left = time_left(plan, begin);
     return left.count() == 0 || limit.count() == 0 ? limit + left : std::min(limit, left);
 }
 
 /// Says of each failure that could be pre-existing whether its scenario rules that out.
-void compare_scenarios(const GateArguments& arguments, const harness::GatePlan& plan,
-                       harness::GateReport& report) {
-    using enum harness::BaselineAnswer::Verdict;
+void compare_scenarios(const GateArguments& arguments, const GatePlan& plan, GateReport& report) {
+    using enum BaselineAnswer::Verdict;
     const bool has_typed_sets = !arguments.sets.empty() && arguments.sets_from.file.empty();
-    const harness::BaseScenarios base{arguments.baseline, arguments.baseline_dir, arguments.sets,
-                                      has_typed_sets ? "" : arguments.settings};
+    const BaseScenarios base{arguments.baseline, arguments.baseline_dir, arguments.sets,
+                             has_typed_sets ? "" : arguments.settings};
     std::map<std::size_t, std::string> reasons;
-    for (harness::GateFailure& failure : report.failures) {
-        const bool is_mixed = failure.versions != harness::GateFailure::Versions::NotMixed;
+    for (GateFailure& failure : report.failures) {
+        const bool is_mixed = failure.versions != GateFailure::Versions::NotMixed;
         if (is_mixed ? failure.baseline.verdict != FailsToo : arguments.baseline.empty()) continue;
         const std::size_t subject = failure.subject;
         if (!reasons.contains(subject))
@@ -314,14 +311,14 @@ void compare_scenarios(const GateArguments& arguments, const harness::GatePlan& 
     }
 }
 
-void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan, GateTime begin,
-                  harness::GateReport& report) {
+void ask_baseline(const GateArguments& arguments, const GatePlan& plan, GateTime begin,
+                  GateReport& report) {
     if (arguments.baseline.empty()) return;
     // Ask about each distinct failure first, so that a frequent one cannot use up the questions.
-    std::vector<std::pair<std::size_t, harness::GateFailure*>> turns;
+    std::vector<std::pair<std::size_t, GateFailure*>> turns;
     for (auto& failure : report.failures) {
-        if (failure.versions != harness::GateFailure::Versions::NotMixed ||
-            failure.baseline.verdict != harness::BaselineAnswer::Verdict::NotAsked)
+        if (failure.versions != GateFailure::Versions::NotMixed ||
+            failure.baseline.verdict != BaselineAnswer::Verdict::NotAsked)
             continue;
         const auto same = [&](const auto& turn) { return turn.second->why == failure.why; };
         turns.emplace_back(static_cast<std::size_t>(std::ranges::count_if(turns, same)), &failure);
@@ -329,39 +326,39 @@ void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan,
     std::ranges::stable_sort(turns, {}, [](const auto& turn) { return turn.first; });
     std::size_t asked = 0;
     for (const auto& turn : turns) {
-        harness::GateFailure& failure = *turn.second;
+        GateFailure& failure = *turn.second;
         if (asked++ == 2 * looked_into || harness::StopSignals::caught()) break;
         if (out_of_budget(plan, begin)) {
-            failure.baseline = {harness::BaselineAnswer::Verdict::CouldNotTell,
+            failure.baseline = {BaselineAnswer::Verdict::CouldNotTell,
                                 "no time was left; increase --budget"};
             continue;
         }
         const auto control = harness::control_with(failure.why.property,
                                                    plan.scenarios[failure.subject], failure.seed);
         const auto& scenario = control ? control->scenario : plan.scenarios[failure.subject];
-        harness::BaselineQuestion question;
+        BaselineQuestion question;
         question.program = arguments.baseline;
         question.name = plan.repeats[failure.subject].scenario;
-        question.file = harness::write_scenario(scenario, arguments.out);
+        question.file = write_scenario(scenario, arguments.out);
         question.seed = failure.seed;
         question.why = failure.why;
         question.also = failure.also;
         question.patience = within_budget(question.patience, plan, begin);
         say("running the baseline with", question.name, failure);
         if (control) question.name.clear();  // its own scenario of that name has the excuse
-        failure.baseline = harness::ask_baseline(question);
+        failure.baseline = gate::ask_baseline(question);
     }
 }
 
 void write_repros(const GateArguments& arguments, const Inputs& in, GateTime begin,
-                  harness::GateReport& report) {
-    harness::ReproOptions options;
+                  GateReport& report) {
+    ReproOptions options;
     options.directory = arguments.out;
     options.stop = harness::StopSignals::caught;
     options.verbose = arguments.verbose;
     std::size_t written = 0;
-    for (const harness::DistinctFailure& distinct : harness::distinct_failures(report)) {
-        harness::GateFailure& failure = report.failures[distinct.shown];
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        GateFailure& failure = report.failures[distinct.shown];
         if (!blocks(failure.standing) || harness::StopSignals::caught()) continue;
         // Each failure gets a repro, if need be without shrinking.
         options.shrink =
@@ -369,21 +366,20 @@ void write_repros(const GateArguments& arguments, const Inputs& in, GateTime beg
         options.shrink_for = within_budget(in.shrink_for, in.plan, begin);
         const auto& name = in.plan.repeats[failure.subject].scenario;
         say(options.shrink ? "shrinking" : "explaining", name, failure);
-        harness::write_failure(harness::scenario_of(in.plan, failure), name, options, failure);
-        for (harness::GateFailure& other : report.failures)
+        write_failure(scenario_of(in.plan, failure), name, options, failure);
+        for (GateFailure& other : report.failures)
             if (other.why == failure.why && blocks(other.standing)) other.repro = failure.repro;
     }
 }
 
 /// Tests upgrades by running old and new servers together. Returns std::nullopt if no old version
 /// is linked into this program.
-Result<std::optional<harness::MixedRuns>> run_upgrades(
-    const GateArguments& arguments, const harness::GatePlan& plan,
-    const std::vector<harness::KnownFailure>& known, GateTime begin,
-    const harness::GateProgress& show) {
-    if (world::linked_base().empty()) return std::optional<harness::MixedRuns>();
+Result<std::optional<MixedRuns>> run_upgrades(const GateArguments& arguments, const GatePlan& plan,
+                                              const std::vector<KnownFailure>& known,
+                                              GateTime begin, const GateProgress& show) {
+    if (world::linked_base().empty()) return std::optional<MixedRuns>();
     const bool is_whole = has_usual_seeds(arguments) && arguments.scenarios.empty();
-    auto mixed = harness::run_mixed(
+    auto mixed = run_mixed(
         plan, number_or(arguments.mixed_runs, is_whole ? usual_mixed_runs : few_mixed_runs), known,
         begin, show);
     if (!mixed) return mixed.error();
@@ -395,43 +391,41 @@ Result<std::optional<harness::MixedRuns>> run_upgrades(
 ExitCode gate(const GateArguments& arguments) {
     const auto begin = std::chrono::steady_clock::now();
     auto read = read_inputs(arguments);
-    if (!read) return bad_input(read.error());
+    if (!read) return cli::bad_input(read.error());
     Inputs& in = read.value();
     auto files = GateFiles::open(arguments);
-    if (!files) return bad_input(files.error());
+    if (!files) return cli::bad_input(files.error());
     const bool is_quiet =
         arguments.json == "-" || arguments.junit == "-" || arguments.summary == "-";
-    warn_of_unused(in.plan.scenarios, arguments.sets, is_quiet ? stderr : stdout);
+    cli::warn_of_unused(in.plan.scenarios, arguments.sets, is_quiet ? stderr : stdout);
     const harness::StopSignals signals;
     // The report says this, too. But a job that CI kills has no report.
-    const std::string seeds =
-        "gate: the seeds are " + harness::seeds_sentence(in.plan.base, in.base_from);
+    const std::string seeds = "gate: the seeds are " + seeds_sentence(in.plan.base, in.base_from);
     bool told_seeds = false;
 
-    Progress progress("gate");
+    cli::Progress progress("gate");
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
         // The stages that run new seeds share one count.
         const bool has_own_count = stage == "second runs" || stage == "causes" ||
                                    stage == "mixed runs" || stage == "comparing with the baseline";
         if (!arguments.verbose && std::chrono::steady_clock::now() < begin + silent_for) return;
-        if (!std::exchange(told_seeds, true)) fmt::print(stderr, "{}\n", harness::printable(seeds));
+        if (!std::exchange(told_seeds, true)) fmt::print(stderr, "{}\n", text::printable(seeds));
         progress.enter(has_own_count ? stage : "running " + stage + "; in total");
         progress.show(p);
     };
     // known.toml lists failures that are tolerated until a given date. Remove the expired entries
     // first. Otherwise a tolerated failure could hide an expired failure in the same run.
     auto known_still = in.known;
-    std::erase_if(known_still,
-                  [](const harness::KnownFailure& known) { return known.expires < today(); });
-    harness::watch_changed_code();
-    std::optional<harness::Comparison> compared;
+    std::erase_if(known_still, [](const KnownFailure& known) { return known.expires < today(); });
+    watch_changed_code();
+    std::optional<Comparison> compared;
     if (!arguments.baseline.empty())
-        compared = harness::compare_with_baseline(in.plan, !arguments.scenarios.empty(),
-                                                  arguments.baseline, arguments.out, show);
+        compared = compare_with_baseline(in.plan, !arguments.scenarios.empty(), arguments.baseline,
+                                         arguments.out, show);
     auto mixed = run_upgrades(arguments, in.plan, known_still, begin, show);
-    if (!mixed) return bad_input(mixed.error());
+    if (!mixed) return cli::bad_input(mixed.error());
     in.plan.has_failed = mixed.value() && mixed.value()->blocks;
-    harness::GateReport report = harness::run_corpus_and_fresh(in.plan, begin, show);
+    GateReport report = run_corpus_and_fresh(in.plan, begin, show);
     progress.finish();
     report.regressions_note = in.regressions_note;
     report.has_own_rates = !arguments.rates.empty();
@@ -439,47 +433,44 @@ ExitCode gate(const GateArguments& arguments) {
     report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
     report.reproduce_needs = in.reproduce_needs;
     report.interrupted = report.interrupted || harness::StopSignals::caught();
-    harness::find_reasons(in.plan, harness::known_of_base(known_still, ""), report, show);
+    find_reasons(in.plan, known_of_base(known_still, ""), report, show);
     progress.finish();
-    report.change.changed = harness::changed_code();
+    report.change.changed = changed_code();
     report.change.compared = std::move(compared);
-    harness::mark_new_probes(report.probes, harness::new_probes());
-    if (mixed.value()) harness::add_mixed_runs(*std::move(mixed).value(), in.plan, report);
+    mark_new_probes(report.probes, new_probes());
+    if (mixed.value()) add_mixed_runs(*std::move(mixed).value(), in.plan, report);
     compare_scenarios(arguments, in.plan, report);
     ask_baseline(arguments, in.plan, begin, report);
     const auto tested = harness::those_that_ran(in.plan.scenarios, report.all.tallies);
     report.subject = harness::subject_text(tested);
-    report.design = harness::design_statements(tested, properties::core_design());
-    const auto is_users = [](const harness::RunCounts& counts) {
-        return counts.code == harness::TestedCode::Worker ||
-               counts.code == harness::TestedCode::Service;
+    report.design = design_statements(tested, properties::core_design());
+    const auto is_users = [](const RunCounts& counts) {
+        return counts.code == TestedCode::Worker || counts.code == TestedCode::Service;
     };
     if (!tested.empty() && std::ranges::none_of(report.run_counts, is_users))
         report.subject += " (not your code)";
     if (tested.size() == 1) report.client = harness::client_text(tested.front());
-    harness::set_standings(report, in.known, today());
+    set_standings(report, in.known, today());
     // A bug can make the search around each regression take minutes. So it comes last, and only if
     // it can still change the verdict.
     if (!in.regressions.empty() && !report.interrupted && told_seeds)
         fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
-    report.regressions = harness::replay_regressions(
-        in.regressions, !harness::verdict_of(report).has_failed(),
-        [](const harness::RegressionFile& file) {
+    report.regressions = replay_regressions(
+        in.regressions, !verdict_of(report).has_failed(), [](const RegressionFile& file) {
             fmt::print(stderr,
                        "gate: the regression {} now runs differently, so other seeds are tried\n",
-                       harness::printable(file.path));
+                       text::printable(file.path));
         });
     report.interrupted = report.interrupted || harness::StopSignals::caught();
-    harness::set_standings(report, in.known, today());
-    report.minimums = harness::minimums(report.all, in.plan.rates);
-    harness::add_minimums_of_promises(report);
-    if (report.change.changed &&
-        (report.stopped_at_failure ||
-         !harness::verdict_of(report).texts(harness::Status::Undecided).empty()))
-        harness::forget_never_ran(*report.change.changed);
+    set_standings(report, in.known, today());
+    report.minimums = minimums(report.all, in.plan.rates);
+    add_minimums_of_promises(report);
+    if (report.change.changed && (report.stopped_at_failure ||
+                                  !verdict_of(report).texts(harness::Status::Undecided).empty()))
+        forget_never_ran(*report.change.changed);
     write_repros(arguments, in, begin, report);
     report.elapsed = harness::time_since(begin);
     return files.value().write(report);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <unistd.h>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 namespace {
 
 bool in_github_actions() {
@@ -34,7 +34,7 @@ void append_to_step_summary(const std::string& text) {
     const bool closed = file == nullptr || std::fclose(file) == 0;
     if (!written || !closed)
         fmt::print(stderr, "gate: the summary could not be written to GITHUB_STEP_SUMMARY ({})\n",
-                   harness::printable(path));
+                   text::printable(path));
 }
 
 }  // namespace
@@ -44,10 +44,10 @@ Result<GateFiles> GateFiles::open(const GateArguments& arguments) {
     files.verbose_ = arguments.verbose;
     files.json_ = {"--json", arguments.json};
     files.junit_ = {"--junit", arguments.junit};
-    if (!same_file(arguments.summary, step_summary()))
+    if (!cli::same_file(arguments.summary, step_summary()))
         files.summary_ = {"--summary", arguments.summary};
-    if (auto error = check_outputs({&files.json_, &files.junit_, &files.summary_},
-                                   {arguments.known, arguments.rates}))
+    if (auto error = cli::check_outputs({&files.json_, &files.junit_, &files.summary_},
+                                        {arguments.known, arguments.rates}))
         return *error;
     return files;
 }
@@ -57,21 +57,20 @@ bool GateFiles::says_on_stdout() const {
            !summary_.is_standard_output();
 }
 
-ExitCode GateFiles::write(const harness::GateReport& report) {
-    const std::string markdown = harness::gate_markdown(report);
+ExitCode GateFiles::write(const GateReport& report) {
+    const std::string markdown = gate_markdown(report);
     if (says_on_stdout()) {
-        fmt::print("{}", harness::gate_result_text(report,
-                                                   harness::printing_for(STDOUT_FILENO, verbose_)));
-        if (in_github_actions()) fmt::print("{}", harness::gate_annotations(report));
+        fmt::print("{}", gate_result_text(report, text::printing_for(STDOUT_FILENO, verbose_)));
+        if (in_github_actions()) fmt::print("{}", gate_annotations(report));
     }
     append_to_step_summary(markdown);
-    if (json_) json_.write(harness::gate_json(report, {version_number(), harness::build_id()}));
-    if (junit_) junit_.write(harness::gate_junit(report));
+    if (json_) json_.write(gate_json(report, {cli::version_number(), harness::build_id()}));
+    if (junit_) junit_.write(gate_junit(report));
     if (summary_) summary_.write(markdown);
-    harness::Verdict verdict = harness::verdict_of(report);
-    if (!close_outputs({&json_, &junit_, &summary_}))
+    harness::OverallVerdict verdict = verdict_of(report);
+    if (!cli::close_outputs({&json_, &junit_, &summary_}))
         verdict.add(harness::Status::Undecided, "a report was not written");
     return exit_code(verdict);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

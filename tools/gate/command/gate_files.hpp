@@ -5,7 +5,7 @@
 #include "tools/gate/command/commands.hpp"
 #include "tools/gate/gate.hpp"
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 
 /// Writes the gate's results to standard output and to the files that options name. In GitHub
 /// Actions, also writes annotations and the summary of the job.
@@ -14,16 +14,16 @@ public:
     static Result<GateFiles> open(const GateArguments& arguments);
     /// Returns the exit code for the report. If a file could not be written, success becomes
     /// `Undecided`.
-    ExitCode write(const harness::GateReport& report);
+    ExitCode write(const GateReport& report);
 
 private:
     GateFiles() = default;
     bool says_on_stdout() const;
 
-    OutputFile json_;
-    OutputFile junit_;
-    OutputFile summary_;
+    cli::OutputFile json_;
+    cli::OutputFile junit_;
+    cli::OutputFile summary_;
     bool verbose_ = false;
 };
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

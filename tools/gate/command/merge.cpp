@@ -14,12 +14,12 @@
 #include <algorithm>
 #include <cstdio>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 
 namespace {
 
 /// Returns none if one cannot be loaded. Only this program's own built-in scenarios are known.
-std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged, bool is_own) {
+std::vector<scenario::Scenario> scenarios_of(const Merged& merged, bool is_own) {
     std::vector<scenario::Scenario> all;
     for (const harness::Repeat& repeat : merged.batch.repeats) {
         const std::string& text = merged.texts[all.size()];
@@ -36,14 +36,13 @@ std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged, bool
 
 ExitCode merge(const MergeArguments& arguments) {
     auto files = BatchFiles::open(arguments.json, arguments.junit, arguments.rates);
-    if (!files) return bad_input(files.error());
-    auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
-    if (!merged) return bad_input(merged.error());
+    if (!files) return cli::bad_input(files.error());
+    auto merged = gate::merge(arguments.directories, {arguments.partial, arguments.out});
+    if (!merged) return cli::bad_input(merged.error());
     harness::Batch& batch = merged.value().batch;
     if (merged.value().missing > 0)
         fmt::print(stderr, "merge: {} of {} runs are missing, so their results are unknown\n",
-                   harness::grouped(merged.value().missing),
-                   harness::grouped(batch.exploration.total));
+                   text::grouped(merged.value().missing), text::grouped(batch.exploration.total));
     const bool is_own = merged.value().identity.build == harness::build_id();
     const std::vector<scenario::Scenario> scenarios = scenarios_of(merged.value(), is_own);
     const bool can_repeat = is_own && !scenarios.empty();
@@ -56,7 +55,7 @@ ExitCode merge(const MergeArguments& arguments) {
             tally.trials() = {};
     const harness::StopSignals signals;
     const harness::FurtherRuns trials{.scenarios = scenarios,
-                                      .workers = {.jobs = jobs_of(0)},
+                                      .workers = {.jobs = cli::jobs_of(0)},
                                       .adds_seeds = false,
                                       .obstacle = is_whole ? "" : "the missing runs may meet them"};
     harness::SettledBatch settled =
@@ -69,4 +68,4 @@ ExitCode merge(const MergeArguments& arguments) {
                                merged.value().identity.plan_epoch);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

@@ -4,33 +4,34 @@
 
 #include <string>
 
-namespace lockstep::cli {
+namespace lockstep::gate::command {
 namespace {
 
 void add_gate_files(CLI::App* command, GateArguments& arguments) {
-    add_file(command, "--known", arguments.known,
-             "File of known failures that may pass (default known.toml)");
-    add_file(command, "--baseline", arguments.baseline,
-             "Compares failures and figures with this other build");
-    add_value(command, "--baseline-dir", arguments.baseline_dir, "DIR",
-              "The base's checkout, with its scenarios (default: that of --baseline)");
-    add_file(command, "--rates", arguments.rates,
-             "Expected event rates, from `explore --rates` (default: built in)");
-    add_file(command, "--junit", arguments.junit, "Writes a JUnit report; - for stdout");
-    add_file(command, "--json", arguments.json, "Writes the results as JSON; - for stdout");
-    add_file(command, "--summary", arguments.summary, "Writes a summary in Markdown; - for stdout");
-    add_value(command, "--regressions", arguments.regressions, "DIR",
-              "Folder of repros to replay (default scenarios/regressions)");
-    add_value(command, "--out", arguments.out, "DIR",
-              "Folder for repros of failures (default .lockstep/gate)")
-        ->check(directory());
+    cli::add_file(command, "--known", arguments.known,
+                  "File of known failures that may pass (default known.toml)");
+    cli::add_file(command, "--baseline", arguments.baseline,
+                  "Compares failures and figures with this other build");
+    cli::add_value(command, "--baseline-dir", arguments.baseline_dir, "DIR",
+                   "The base's checkout, with its scenarios (default: that of --baseline)");
+    cli::add_file(command, "--rates", arguments.rates,
+                  "Expected event rates, from `explore --rates` (default: built in)");
+    cli::add_file(command, "--junit", arguments.junit, "Writes a JUnit report; - for stdout");
+    cli::add_file(command, "--json", arguments.json, "Writes the results as JSON; - for stdout");
+    cli::add_file(command, "--summary", arguments.summary,
+                  "Writes a summary in Markdown; - for stdout");
+    cli::add_value(command, "--regressions", arguments.regressions, "DIR",
+                   "Folder of repros to replay (default scenarios/regressions)");
+    cli::add_value(command, "--out", arguments.out, "DIR",
+                   "Folder for repros of failures (default .lockstep/gate)")
+        ->check(cli::directory());
 }
 
 }  // namespace
 
-void add_explore(CommandLine& line) {
+void add_explore(cli::CommandLine& line) {
     auto& arguments = line.add("explore", "Runs many seeds and explains what failed", explore);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}, {"scenarios", &arguments.scenarios_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
@@ -44,30 +45,30 @@ void add_explore(CommandLine& line) {
     };
     command->add_option("scenarios", arguments.scenarios,
                         "Scenario names or .toml files (default: the catalogue)");
-    add_number(command, "--seeds", arguments.seeds,
-               "Number of seeds of each scenario (default 1000)");
-    add_number(command, "--first-seed", arguments.first_seed, "First seed (default 1)");
-    add_jobs(command, arguments.jobs);
+    cli::add_number(command, "--seeds", arguments.seeds,
+                    "Number of seeds of each scenario (default 1000)");
+    cli::add_number(command, "--first-seed", arguments.first_seed, "First seed (default 1)");
+    cli::add_jobs(command, arguments.jobs);
     command->add_flag("--fail-fast", arguments.fail_fast, "Ends at the first failure");
-    add_span(command, "--budget", arguments.budget,
-             "Starts no new runs after this time, such as 90s or 2h");
-    add_span(command, "--watchdog", arguments.watchdog,
-             "Time limit for a single run (default 10m)");
-    add_value(command, "--out", arguments.out, "DIR", "Folder for results (default .lockstep)")
-        ->check(directory());
+    cli::add_span(command, "--budget", arguments.budget,
+                  "Starts no new runs after this time, such as 90s or 2h");
+    cli::add_span(command, "--watchdog", arguments.watchdog,
+                  "Time limit for a single run (default 10m)");
+    cli::add_value(command, "--out", arguments.out, "DIR", "Folder for results (default .lockstep)")
+        ->check(cli::directory());
     command->add_flag("--no-out", arguments.no_out, "Stores no results");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Adds tables of scenarios, faults, marks and properties");
     command->add_flag("--no-shrink", arguments.no_shrink, "Does not shrink or explain failures");
-    add_span(command, "--shrink-for", arguments.shrink_for,
-             "Time to shrink each kind of failure (default 30s)");
-    add_value(command, "--shard", arguments.shard, "i/n",
-              "Runs only part i of n of the seeds: 2/4, or auto");
-    add_file(command, "--json", arguments.json, "Writes the results as JSON; - for stdout");
-    add_file(command, "--junit", arguments.junit, "Writes a JUnit report; - for stdout");
-    add_file(command, "--rates", arguments.rates,
-             "Writes event and fault rates, for `gate --rates`");
-    add_sets(command, arguments.sets);
+    cli::add_span(command, "--shrink-for", arguments.shrink_for,
+                  "Time to shrink each kind of failure (default 30s)");
+    cli::add_value(command, "--shard", arguments.shard, "i/n",
+                   "Runs only part i of n of the seeds: 2/4, or auto");
+    cli::add_file(command, "--json", arguments.json, "Writes the results as JSON; - for stdout");
+    cli::add_file(command, "--junit", arguments.junit, "Writes a JUnit report; - for stdout");
+    cli::add_file(command, "--rates", arguments.rates,
+                  "Writes event and fault rates, for `gate --rates`");
+    cli::add_sets(command, arguments.sets);
     command->footer(
         "Prints a failing seed of each kind, and the command that reproduces it. Then\n"
         "shrinks one failure of each kind and explains it. After Ctrl-C or kill -9,\n"
@@ -81,21 +82,21 @@ void add_explore(CommandLine& line) {
         "  lockstep explore chaos --set lease.ttl=5s --verbose");
 }
 
-void add_merge(CommandLine& line) {
+void add_merge(cli::CommandLine& line) {
     auto& arguments = line.add("merge", "Combines the results of several machines", merge);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.has_settings = false;
     added.completions = {.files = "*"};
-    add_value(command, "directories", arguments.directories, "DIR",
-              "Results of runs with --shard, or folders that contain them")
+    cli::add_value(command, "directories", arguments.directories, "DIR",
+                   "Results of runs with --shard, or folders that contain them")
         ->required();
-    add_value(command, "--out", arguments.out, "DIR", "Folder for the merged results")
-        ->check(directory());
-    add_file(command, "--json", arguments.json, "Writes the results as JSON; - for stdout");
-    add_file(command, "--junit", arguments.junit, "Writes a JUnit report; - for stdout");
-    add_file(command, "--rates", arguments.rates,
-             "Writes event and fault rates, for `gate --rates`");
+    cli::add_value(command, "--out", arguments.out, "DIR", "Folder for the merged results")
+        ->check(cli::directory());
+    cli::add_file(command, "--json", arguments.json, "Writes the results as JSON; - for stdout");
+    cli::add_file(command, "--junit", arguments.junit, "Writes a JUnit report; - for stdout");
+    cli::add_file(command, "--rates", arguments.rates,
+                  "Writes event and fault rates, for `gate --rates`");
     command->add_flag("--partial", arguments.partial, "Merges even if some runs are missing");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints all tables, like `explore --verbose`");
@@ -110,9 +111,9 @@ void add_merge(CommandLine& line) {
         "  lockstep merge results/shard-*-of-4 --json merged.json --out merged");
 }
 
-void add_gate(CommandLine& line) {
+void add_gate(cli::CommandLine& line) {
     auto& arguments = line.add("gate", "Decides in CI whether a change may pass", gate);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}, {"scenarios", &arguments.scenarios_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
@@ -123,36 +124,39 @@ void add_gate(CommandLine& line) {
     command->add_option("scenarios", arguments.scenarios,
                         "Scenario names or .toml files (default: the catalogue)");
     command->add_flag("--pr", arguments.pr, "Lets failures pass if the baseline has them, too");
-    add_value(command, "--base", arguments.base, "TEXT",
-              "Derives the new seeds from this text (default: the git commit)");
-    add_number(command, "--seeds", arguments.seeds,
-               "New seeds for each scenario (default 50, or 10 for the whole catalogue)")
+    cli::add_value(command, "--base", arguments.base, "TEXT",
+                   "Derives the new seeds from this text (default: the git commit)");
+    cli::add_number(command, "--seeds", arguments.seeds,
+                    "New seeds for each scenario (default 50, or 10 for the whole catalogue)")
         ->each([&arguments](const std::string&) { arguments.seeds_given = true; });
-    add_number(command, "--swarm-seeds", arguments.swarm_seeds,
-               "Extra runs with random faults (default up to 5000, or 0 with --seeds)");
-    add_number(command, "--adversary-seeds", arguments.adversary_seeds,
-               "Extra runs in which an adversary orders events (default 10000, or 0 with --seeds)");
-    add_number(command, "--corpus", arguments.corpus,
-               "Fixed seeds per scenario (default 20; 2 if you give neither scenarios nor --seeds)")
+    cli::add_number(command, "--swarm-seeds", arguments.swarm_seeds,
+                    "Extra runs with random faults (default up to 5000, or 0 with --seeds)");
+    cli::add_number(
+        command, "--adversary-seeds", arguments.adversary_seeds,
+        "Extra runs in which an adversary orders events (default 10000, or 0 with --seeds)");
+    cli::add_number(
+        command, "--corpus", arguments.corpus,
+        "Fixed seeds per scenario (default 20; 2 if you give neither scenarios nor --seeds)")
         ->each([&arguments](const std::string&) { arguments.corpus_given = true; });
-    add_number(
+    cli::add_number(
         command, "--min-seeds", arguments.min_seeds,
         "Passes only if each scenario finishes N new seeds within --budget (default: a tenth of "
         "--seeds)");
-    add_number(
+    cli::add_number(
         command, "--min-random-runs", arguments.min_random_runs,
         "Passes only if N runs with random faults finish within --budget (default up to 1000, "
         "or 0 with --seeds)");
-    add_number(command, "--mixed-runs", arguments.mixed_runs,
-               "Runs that test an upgrade; needs script/gate (default 2000, or 200 with --seeds)");
-    add_jobs(command, arguments.jobs);
-    add_span(command, "--budget", arguments.budget, "Time limit for all runs (default 5m)");
-    add_span(command, "--shrink-for", arguments.shrink_for,
-             "Time to shrink a failure (default 30s)");
+    cli::add_number(
+        command, "--mixed-runs", arguments.mixed_runs,
+        "Runs that test an upgrade; needs script/gate (default 2000, or 200 with --seeds)");
+    cli::add_jobs(command, arguments.jobs);
+    cli::add_span(command, "--budget", arguments.budget, "Time limit for all runs (default 5m)");
+    cli::add_span(command, "--shrink-for", arguments.shrink_for,
+                  "Time to shrink a failure (default 30s)");
     command->add_flag("--no-shrink", arguments.no_shrink, "Writes repros without shrinking them");
-    add_value(command, "--twice", arguments.twice, "SHARE",
-              "Share of runs repeated to check determinism (default 2%)");
-    add_sets(command, arguments.sets);
+    cli::add_value(command, "--twice", arguments.twice, "SHARE",
+                   "Share of runs repeated to check determinism (default 2%)");
+    cli::add_sets(command, arguments.sets);
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints details of each stage and failure");
     add_gate_files(command, arguments);
@@ -166,17 +170,18 @@ void add_gate(CommandLine& line) {
         "  lockstep gate --pr --baseline main/lockstep --budget 10m");
 }
 
-void add_confirm(CommandLine& line) {
+void add_confirm(cli::CommandLine& line) {
     auto& arguments =
         line.add("confirm", "Counts how often a repro fails with other seeds", confirm);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.own_keys = {"set"};  // a repro has the settings with which it was found
     added.completions = {.files = "!*.toml"};
-    add_file(command, "repro", arguments.repro, "Repro file from `gate` or `shrink`")->required();
-    add_number(command, "--seeds", arguments.seeds, "Number of seeds (default 1000)");
-    add_jobs(command, arguments.jobs);
-    add_sets(command, arguments.sets);
+    cli::add_file(command, "repro", arguments.repro, "Repro file from `gate` or `shrink`")
+        ->required();
+    cli::add_number(command, "--seeds", arguments.seeds, "Number of seeds (default 1000)");
+    cli::add_jobs(command, arguments.jobs);
+    cli::add_sets(command, arguments.sets);
     command->footer(
         "Prints whether the repro still fails, how many other seeds fail, and an upper\n"
         "limit for the failure rate (95% confidence). Use it after a fix: no failure in n\n"
@@ -188,19 +193,19 @@ void add_confirm(CommandLine& line) {
         "  lockstep confirm mine.toml --set resource.fencing=fenced");
 }
 
-void add_accept(CommandLine& line) {
+void add_accept(cli::CommandLine& line) {
     auto& arguments = line.add("accept", "Saves a repro as a regression test", accept);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.completions = {.files = "!*.toml"};
     command->add_option("repro", arguments.file, "A file that `shrink` or `explore` wrote")
         ->required();
-    add_value(command, "--to", arguments.to, "DIR",
-              "Folder to save it in (default scenarios/regressions)");
-    add_value(command, "--name", arguments.name, "NAME",
-              "Name of the new file (default: the repro's name)");
-    add_value(command, "--story", arguments.story, "TEXT",
-              "Description of the test (default: the failure's explanation)");
+    cli::add_value(command, "--to", arguments.to, "DIR",
+                   "Folder to save it in (default scenarios/regressions)");
+    cli::add_value(command, "--name", arguments.name, "NAME",
+                   "Name of the new file (default: the repro's name)");
+    cli::add_value(command, "--story", arguments.story, "TEXT",
+                   "Description of the test (default: the failure's explanation)");
     command->footer(
         "Runs the repro first. Refuses it if a fault no longer finds a target, or if a\n"
         "setting such as resource.fencing=none causes the failure. Overwrites no file.\n"
@@ -209,4 +214,4 @@ void add_accept(CommandLine& line) {
         "  lockstep accept .lockstep/repros/chaos-LOCK-3-4711.toml --name early-expiry");
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::gate::command

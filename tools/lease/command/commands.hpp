@@ -7,9 +7,9 @@
 #include <vector>
 
 /// `lease`. For advice from logs, extras/advisor takes this command over.
-namespace lockstep::cli {
+namespace lockstep::lease::command {
 
-void add_lease(CommandLine& line);
+void add_lease(cli::CommandLine& line);
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): released members keep their order
 struct LeaseArguments {
@@ -32,7 +32,7 @@ struct LeaseArguments {
     std::string preset;
     std::uint64_t points = 20;   ///< number of settings to try in a range
     std::string drift = "0ppm";  ///< how slow the holder's clock is: "200ppm", "1%"
-    std::string span;            ///< simulated time for each setting; empty: lease::default_span
+    std::string span;            ///< simulated time for each setting; empty: advisor::default_span
     std::string budget;          ///< maximum wall time; empty: no limit
     std::uint64_t seed = 1;
     std::uint64_t jobs = 0;          ///< 0: one for each core
@@ -49,19 +49,19 @@ struct LeaseArguments {
     std::string json;   ///< like `csv`
     std::string html;   ///< like `csv`
     std::string plots;  ///< folder for the page's plots
-    // How to read the files: see data::ReadOptions.
+    // How to read the files: see logs::ReadOptions.
     std::string format;
     std::string column;
     std::string unit;
     std::string decimal;
     std::string dates;
-    bool every_renewal = false;    ///< see lease::SweepPlan
+    bool every_renewal = false;    ///< see advisor::SweepPlan
     bool skip_unreadable = false;  ///< recommend a lease although some lines cannot be read
     bool verbose = false;          ///< print the details and the tables after the answer
     /// The names of the options on the command line, to report those that have no effect.
     std::vector<std::string> given;
     std::vector<std::string> given_for_reading;  ///< those of `given` that say how to read files
-    std::string pattern = {};                    ///< this and the next two: see data::ReadOptions
+    std::string pattern = {};                    ///< this and the next two: see logs::ReadOptions
     std::vector<std::string> where = {};
     std::string cumulative = {};
     bool release_on_cancel = false;  ///< a Kubernetes leader releases its lease before it exits
@@ -72,12 +72,12 @@ struct LeaseArguments {
     std::string scenario = {};  ///< empty: give advice from logs
     std::uint64_t seeds = 400;  ///< enough for an upper bound of a p99
     std::vector<std::string> sets = {};
-    Origin sets_from = {};
+    cli::Origin sets_from = {};
     bool reproduce_without_config = false;
     std::vector<std::string> vary = {};  ///< each is KEY=A,B
 };
 
 /// Lets `advise` do the work of `lease` if it gets no scenario. Call this after add_lease().
-void give_advice_with(CommandLine& line, ExitCode (*advise)(const LeaseArguments&));
+void give_advice_with(cli::CommandLine& line, ExitCode (*advise)(const LeaseArguments&));
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::lease::command

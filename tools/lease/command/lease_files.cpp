@@ -3,16 +3,16 @@
 #include <filesystem>
 #include <system_error>
 
-namespace lockstep::cli {
+namespace lockstep::lease::command {
 namespace {
 
-bool write_if_named(OutputFile file, const std::function<std::string()>& content) {
+bool write_if_named(cli::OutputFile file, const std::function<std::string()>& content) {
     if (!file || !content) return true;
     file.write(content());
-    return close_outputs({&file});
+    return cli::close_outputs({&file});
 }
 
-OutputFile plot_file(const std::string& folder, const std::string& name) {
+cli::OutputFile plot_file(const std::string& folder, const std::string& name) {
     return {"--plots", folder + "/" + name + ".svg", "--plot"};
 }
 
@@ -20,10 +20,10 @@ OutputFile plot_file(const std::string& folder, const std::string& name) {
 
 std::optional<Error> check_lease_files(const LeaseArguments& arguments,
                                        const std::vector<std::string>& inputs) {
-    const OutputFile csv("--csv", arguments.csv);
-    const OutputFile json("--json", arguments.json);
-    const OutputFile html("--html", arguments.html);
-    if (auto error = check_outputs({&csv, &json, &html}, inputs)) return error;
+    const cli::OutputFile csv("--csv", arguments.csv);
+    const cli::OutputFile json("--json", arguments.json);
+    const cli::OutputFile html("--html", arguments.html);
+    if (auto error = cli::check_outputs({&csv, &json, &html}, inputs)) return error;
     if (arguments.plots.empty()) return std::nullopt;
     std::error_code error;
     std::filesystem::create_directories(arguments.plots, error);
@@ -41,7 +41,7 @@ bool write_lease_files(const LeaseArguments& arguments, const LeaseContents& con
     whole &= write_if_named({"--json", arguments.json}, contents.json);
     whole &= write_if_named({"--html", arguments.html}, contents.html);
     if (!arguments.plots.empty())
-        for (const lease::Plot& plot : contents.plots())
+        for (const Plot& plot : contents.plots())
             whole &=
                 write_if_named(plot_file(arguments.plots, plot.name), [&] { return plot.svg; });
     return whole;
@@ -51,4 +51,4 @@ bool to_standard_output(const LeaseArguments& arguments) {
     return arguments.csv == "-" || arguments.json == "-" || arguments.html == "-";
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::lease::command

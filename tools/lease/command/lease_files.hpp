@@ -11,7 +11,7 @@
 #include <vector>
 
 /// The files of --csv, --json, --html and --plots.
-namespace lockstep::cli {
+namespace lockstep::lease::command {
 
 /// Checks the output paths before the simulation starts. `inputs` are files that are read and must
 /// not be overwritten. Existing files keep their contents.
@@ -23,11 +23,11 @@ struct LeaseContents {
     std::function<std::string()> csv = {};
     std::function<std::string()> json = {};
     std::function<std::string()> html = {};
-    std::function<std::vector<lease::Plot>()> plots = {};
+    std::function<std::vector<Plot>()> plots = {};
 };
 /// Prints an error and returns false if a file could not be written.
 bool write_lease_files(const LeaseArguments& arguments, const LeaseContents& contents);
 
 bool to_standard_output(const LeaseArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::lease::command

@@ -24,7 +24,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::lease::command {
 namespace {
 
 constexpr const char* folder_of_sweep_repros = ".lockstep/lease";
@@ -32,12 +32,12 @@ constexpr const char* folder_of_sweep_repros = ".lockstep/lease";
 /// Returns a command line that reproduces the failed run. If --set options are not enough to
 /// describe the run, saves its scenario to a file, and the command line uses that file.
 std::string command_for_failure(const LeaseArguments& arguments, const scenario::Scenario& original,
-                                const lease::LeaseRow& row, const harness::Outcome& failure) {
+                                const LeaseRow& row, const harness::Outcome& failure) {
     const auto written_out = [&](const scenario::Scenario& scenario) {
         return scenario::pinned(scenario, harness::resolve(scenario, failure.seed));
     };
     const scenario::Scenario ran =
-        row.failed_run ? *row.failed_run : written_out(lease::run_of(original, row, failure.seed));
+        row.failed_run ? *row.failed_run : written_out(run_of(original, row, failure.seed));
     harness::Repeat repeat{arguments.scenario, arguments.sets, arguments.reproduce_without_config};
     std::erase_if(repeat.sets, [&](const std::string& set) {
         return set.starts_with("lease.ttl=") || is_replaced_by_renew(arguments, set);
@@ -51,12 +51,12 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
     // because the scenario expected a violation, and none occurred.
     // The run of a month has chosen its targets as it went, so its digest is not that of `ran`.
     const harness::Outcome again = row.failed_run ? harness::run(ran, failure.seed) : failure;
-    const auto prints = harness::fingerprints(again);
-    const auto path = harness::keep_repro_text(
+    const auto prints = repro::fingerprints(again);
+    const auto path = repro::keep_repro_text(
         prints.empty() ? scenario::to_toml(ran)
-                       : to_toml(harness::make_repro(ran, again, prints.front())),
+                       : repro::to_toml(repro::make_repro(ran, again, prints.front())),
         folder_of_sweep_repros,
-        fmt::format("{}-{:016x}.toml", ran.name, harness::repro_content(ran)));
+        fmt::format("{}-{:016x}.toml", ran.name, repro::repro_content(ran)));
     if (!path) return "none, because " + harness::error_text(path.error());
     std::error_code code;
     return harness::repeat_command(
@@ -64,10 +64,10 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
 }
 
 std::string command_of_sweep(const LeaseArguments& arguments, bool is_month) {
-    std::string text = fmt::format("{} lease {}", harness::program_name(),
-                                   harness::shell_path(arguments.scenario));
+    std::string text =
+        fmt::format("{} lease {}", harness::program_name(), text::shell_path(arguments.scenario));
     const auto add = [&text](const char* option, const std::string& value) {
-        if (!value.empty()) text += fmt::format(" {} {}", option, harness::shell_word(value));
+        if (!value.empty()) text += fmt::format(" {} {}", option, text::shell_word(value));
     };
     add("--lease", arguments.lease.empty() ? usual_leases : arguments.lease);
     add("--renew", arguments.renew);
@@ -77,14 +77,14 @@ std::string command_of_sweep(const LeaseArguments& arguments, bool is_month) {
     for (const std::string& vary : arguments.vary) add("--vary", vary);
     for (const std::string& want : arguments.wants) add("--want", want);
     add("--loss-cost", arguments.loss_cost);
-    return text + (arguments.sets.empty() ? "" : " ") + sets_text(arguments.sets);
+    return text + (arguments.sets.empty() ? "" : " ") + cli::sets_text(arguments.sets);
 }
 
-void warn_of_options(const LeaseArguments& arguments, const lease::Variant& first) {
+void warn_of_options(const LeaseArguments& arguments, const Variant& first) {
     const scenario::Scenario& scenario = first.scenario;
     std::vector<std::string> sets = arguments.sets;
     sets.append_range(first.sets);
-    warn_of_unused({&scenario, 1}, sets, stderr);
+    cli::warn_of_unused({&scenario, 1}, sets, stderr);
     for (const std::string& set : arguments.sets)
         if (set.starts_with("lease.ttl=") && !scenario.swarm)
             fmt::print(stderr, "lease: --set {} has no effect, because --lease names the leases\n",
@@ -97,16 +97,15 @@ void warn_of_options(const LeaseArguments& arguments, const lease::Variant& firs
                    "are within 10%; --budget ends it sooner\n");
 }
 
-Result<lease::ScenarioSweep> sweep_of(const LeaseArguments& arguments,
-                                      lease::SweepRequest request) {
+Result<ScenarioSweep> sweep_of(const LeaseArguments& arguments, SweepRequest request) {
     if (!arguments.budget.empty()) {
-        const auto budget = parse_wall_time("--budget", arguments.budget);
+        const auto budget = cli::parse_wall_time("--budget", arguments.budget);
         if (!budget) return budget.error();
         request.budget = budget.value();
     }
     const scenario::Scenario& scenario = request.variants.front().scenario;
     if (!scenario::has_frequencies(scenario))
-        return lease::sweep_scenario(
+        return sweep_scenario(
             request, harness::origin_of(scenario, {arguments.scenario, arguments.sets}, true),
             arguments.seeds);
     const auto question = question_of(arguments);
@@ -114,16 +113,16 @@ Result<lease::ScenarioSweep> sweep_of(const LeaseArguments& arguments,
     return lease::month::sweep_month(request, question.value());
 }
 
-ExitCode report_sweep(const LeaseArguments& arguments, const lease::ScenarioSweep& sweep) {
+ExitCode report_sweep(const LeaseArguments& arguments, const ScenarioSweep& sweep) {
     if (!to_standard_output(arguments))
         fmt::print("{}",
-                   scenario_text(sweep, harness::printing_for(STDOUT_FILENO, arguments.verbose)));
+                   scenario_text(sweep, text::printing_for(STDOUT_FILENO, arguments.verbose)));
     const bool whole = write_lease_files(
         arguments, {.csv = [&] { return scenario_csv(sweep); },
-                    .json = [&] { return scenario_json(sweep, version_number()); },
+                    .json = [&] { return scenario_json(sweep, cli::version_number()); },
                     .html = [&] { return scenario_page(sweep); },
-                    .plots = [&] { return lease::plots_of(scenario_drawings(sweep)); }});
-    harness::Verdict verdict = verdict_of(sweep);
+                    .plots = [&] { return plots_of(scenario_drawings(sweep)); }});
+    harness::OverallVerdict verdict = verdict_of(sweep);
     if (!whole) verdict.add(harness::Status::Undecided, "a report was not written");
     return exit_code(verdict);
 }
@@ -137,31 +136,32 @@ bool is_about_scenario(const LeaseArguments& arguments) {
 
 ExitCode sweep_leases(const LeaseArguments& arguments) {
     if (arguments.scenario.empty())
-        return bad_input(error_of(
+        return cli::bad_input(cli::error_of(
             "--seeds, --set and --vary need a scenario, as in `lease four-faults --seeds 100`; "
             "for logs, --span sets the simulated time"));
     const auto variants = variants_of(arguments);
-    if (!variants) return bad_input(variants.error());
-    if (const auto fits = check_seeds(1, arguments.seeds); !fits) return bad_input(fits.error());
-    if (const auto error = check_lease_files(arguments, {path_of(arguments.scenario)}))
-        return bad_input(*error);
+    if (!variants) return cli::bad_input(variants.error());
+    if (const auto fits = cli::check_seeds(1, arguments.seeds); !fits)
+        return cli::bad_input(fits.error());
+    if (const auto error = check_lease_files(arguments, {cli::path_of(arguments.scenario)}))
+        return cli::bad_input(*error);
     warn_of_options(arguments, variants.value().front());
 
-    Progress progress("lease");
+    cli::Progress progress("lease");
     auto swept =
         sweep_of(arguments,
                  {.variants = variants.value(),
-                  .jobs = jobs_of(arguments.jobs),
+                  .jobs = cli::jobs_of(arguments.jobs),
                   .on_progress = [&](const harness::ExploreProgress& now) { progress.show(now); }});
     progress.finish();
-    if (!swept) return bad_input(swept.error());
-    lease::ScenarioSweep& sweep = swept.value();
+    if (!swept) return cli::bad_input(swept.error());
+    ScenarioSweep& sweep = swept.value();
     sweep.command = command_of_sweep(arguments, sweep.question.has_value());
-    for (lease::LeaseRow& row : sweep.rows)
+    for (LeaseRow& row : sweep.rows)
         if (row.failure)
             row.reproduce =
                 command_for_failure(arguments, sweep.scenario_of(row), row, *row.failure);
     return report_sweep(arguments, sweep);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::lease::command

@@ -2,10 +2,10 @@
 
 #include "tools/lease/command/commands.hpp"
 
-namespace lockstep::cli {
+namespace lockstep::lease::command {
 
 /// True if the command names a scenario, or an option that needs one.
 bool is_about_scenario(const LeaseArguments& arguments);
 ExitCode sweep_leases(const LeaseArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::lease::command

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::lease::command {
 namespace {
 
 /// Adds the options of `lease`, in groups. Remembers which options cannot be combined with a sweep
@@ -59,7 +59,7 @@ private:
                 ""};
     }
     CLI::Option* number(const char* name, std::uint64_t& to, const char* help) {
-        return grouped(add_number(&command_, name, to, help));
+        return grouped(cli::add_number(&command_, name, to, help));
     }
     CLI::Option* grouped(CLI::Option* option) {
         option->group(group_);
@@ -72,10 +72,10 @@ private:
                             "Scenario in which to compare leases, instead of using logs");
         group_ = "With a scenario (--lease, --renew, --budget, --jobs and output files also apply)";
         number("--seeds", arguments_.seeds, "Number of runs for each setting (default 400)");
-        add_sets(&command_, arguments_.sets);
+        cli::add_sets(&command_, arguments_.sets);
         command_.get_option("--set")->group(group_);
-        grouped(add_value(&command_, "--vary", arguments_.vary, "KEY=A,B",
-                          "Tries each lease with each of these values of a scenario's key")
+        grouped(cli::add_value(&command_, "--vary", arguments_.vary, "KEY=A,B",
+                               "Tries each lease with each of these values of a scenario's key")
                     ->allow_extra_args(false));
     }
 
@@ -122,7 +122,7 @@ private:
         text("--lock-delay", arguments_.lock_delay,
              "How long nobody gets a lock after its lease expired", "SPAN");
         std::vector<std::string> names;
-        for (const lease::Preset& known : lease::presets()) names.emplace_back(known.name);
+        for (const Preset& known : lease::presets()) names.emplace_back(known.name);
         text("--preset", arguments_.preset,
              "Lock system to simulate; see the list below (default lockstep)", "NAME")
             ->check(CLI::IsMember(names).description(""));
@@ -143,21 +143,22 @@ private:
         number("--seed", arguments_.seed, "Random seed (default 1)");
         text("--budget", arguments_.budget, "Stops after this time, with less precise results",
              "SPAN")
-            ->check(wall_time());
+            ->check(cli::wall_time());
         grouped(command_.add_flag("--every-renewal", arguments_.every_renewal,
                                   "Simulates every renewal, even in calm periods; this is slow"));
         text("--shard", arguments_.shard,
              "Simulates only part I of N of the settings; --from combines the parts", "I/N");
         of_the_sweep_ = false;
-        add_jobs(&command_, arguments_.jobs, "Threads (default: one for each core)");
+        cli::add_jobs(&command_, arguments_.jobs, "Threads (default: one for each core)");
         command_.get_option("--jobs")->group(group_);
     }
 
     void add_questions() {
         group_ = "Costs and targets";
-        grouped(add_value(&command_, "--want", arguments_.wants, "WANT",
-                          "Target to meet, such as 'losses < 1/month' or 'outage survived > 60s'")
-                    ->allow_extra_args(false));
+        grouped(
+            cli::add_value(&command_, "--want", arguments_.wants, "WANT",
+                           "Target to meet, such as 'losses < 1/month' or 'outage survived > 60s'")
+                ->allow_extra_args(false));
         text("--loss-cost", arguments_.loss_cost,
              "Time that each expired lease costs you (default 10m, unless --want limits losses)",
              "SPAN");
@@ -169,7 +170,7 @@ private:
         of_the_sweep_ = false;
         text("--emit", arguments_.emit, "Prints the advice as configuration for this system",
              "SYSTEM")
-            ->check(CLI::IsMember(lease::emit_names()).description(""));
+            ->check(CLI::IsMember(emit_names()).description(""));
         list("--observed", arguments_.observed,
              "Checks the model against real expiries: a log, or a count such as '3 losses in 90d'",
              "COUNT");
@@ -186,8 +187,8 @@ private:
         text("--plots", arguments_.plots, "Writes the plots as SVG files into this folder", "DIR");
         file("--csv", arguments_.csv, "Writes all results as CSV; - for stdout");
         file("--json", arguments_.json, "Writes all results as JSON; - for stdout");
-        grouped(add_value(&command_, "--from", arguments_.from, "FILE",
-                          "Loads earlier results of --json, and does not simulate"));
+        grouped(cli::add_value(&command_, "--from", arguments_.from, "FILE",
+                               "Loads earlier results of --json, and does not simulate"));
     }
 
     void remember_given() {
@@ -218,10 +219,10 @@ private:
 
 }  // namespace
 
-void add_lease(CommandLine& line) {
+void add_lease(cli::CommandLine& line) {
     auto& arguments =
         line.add("lease", "Compares leases, or recommends one from your logs", sweep_leases);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.own_keys = {"seeds"};  // each lease gets that many
     added.origins = {{"--set", &arguments.sets_from}};
@@ -234,7 +235,7 @@ void add_lease(CommandLine& line) {
         .file_options = {"--pauses", "--rtt", "--disk", "--outages", "--partitions", "--observed"}};
     LeaseOptions(*command, arguments).add();
     std::vector<std::string_view> presets;
-    for (const lease::Preset& known : lease::presets()) presets.push_back(known.name);
+    for (const Preset& known : lease::presets()) presets.push_back(known.name);
     command->footer(
         "With a scenario: runs it for each lease (default 2s..60s), with the same faults.\n"
         "If the faults have a frequency, prices a month of the fleet, and chooses a\n"
@@ -250,8 +251,7 @@ void add_lease(CommandLine& line) {
         "\n"
         "If a file does not state its column, its unit or the period that it covers,\n"
         "add them after its name: --pauses 'stops.csv column pause unit ms in 7d'.\n\n" +
-        harness::wrapped("--preset: " + joined(presets), 0, 80) +
-        "\n--emit: " + joined(lease::emit_names()) +
+        text::wrapped("--preset: " + joined(presets), 0, 80) + "\n--emit: " + joined(emit_names()) +
         "\n"
         "Exit codes: 0 done, 1 a run of the scenario failed, 2 bad input, 3 no setting\n"
         "meets the targets, a value cannot be read, or --observed contradicts the model.\n"
@@ -267,9 +267,9 @@ void add_lease(CommandLine& line) {
         "  lockstep lease --pauses gc.log --want 'crash takeover p99 < 20s'");
 }
 
-void give_advice_with(CommandLine& line, ExitCode (*advise)(const LeaseArguments&)) {
+void give_advice_with(cli::CommandLine& line, ExitCode (*advise)(const LeaseArguments&)) {
     const auto asks_advice = [](const LeaseArguments& given) { return !is_about_scenario(given); };
     line.take_over<LeaseArguments>("lease", asks_advice, advise);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::lease::command

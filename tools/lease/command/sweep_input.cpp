@@ -14,7 +14,7 @@
 #include <system_error>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::lease::command {
 namespace {
 
 std::optional<Error> option_of_logs(const LeaseArguments& arguments, bool has_frequencies) {
@@ -35,12 +35,12 @@ std::optional<Error> option_of_logs(const LeaseArguments& arguments, bool has_fr
         if (std::ranges::count(own, option) > 0) continue;
         if (has_frequencies && std::ranges::contains(of_a_month, option)) continue;
         if (option == "--want" || option == "--loss-cost")
-            return error_of(fmt::format(
+            return cli::error_of(fmt::format(
                 "{} needs to know how often the faults happen; give each fault a frequency, such "
                 "as frequency = \"4/day\"",
                 option));
         const auto* advice = std::ranges::find(instead, option, &Advice::first);
-        return error_of(fmt::format(
+        return cli::error_of(fmt::format(
             "{} belongs to the advice from logs, but a scenario has its own faults and settings; "
             "{}",
             option,
@@ -51,36 +51,35 @@ std::optional<Error> option_of_logs(const LeaseArguments& arguments, bool has_fr
     return std::nullopt;
 }
 
-Result<lease::SweepAxes> axes_of_sweep(const LeaseArguments& arguments) {
+Result<SweepAxes> axes_of_sweep(const LeaseArguments& arguments) {
     const auto leases =
-        lease::parse_choice("--lease", arguments.lease.empty() ? usual_leases : arguments.lease);
+        parse_choice("--lease", arguments.lease.empty() ? usual_leases : arguments.lease);
     if (!leases) return leases.error();
-    if (!leases.value().is_range() && leases.value().kind != lease::Choice::Kind::Fixed)
-        return error_of(fmt::format("--lease: found '{}'; expected 15s, 5s,10s,30s or 2s..60s",
-                                    arguments.lease));
+    if (!leases.value().is_range() && leases.value().kind != Choice::Kind::Fixed)
+        return cli::error_of(fmt::format("--lease: found '{}'; expected 15s, 5s,10s,30s or 2s..60s",
+                                         arguments.lease));
     const bool never_renews = arguments.renew == "never";
-    const auto renewals = lease::parse_choice("--renew", never_renews ? "" : arguments.renew);
+    const auto renewals = parse_choice("--renew", never_renews ? "" : arguments.renew);
     if (!renewals) return renewals.error();
-    lease::SweepAxes axes{leases.value(), renewals.value(), never_renews};
+    SweepAxes axes{leases.value(), renewals.value(), never_renews};
     if (has_typed(arguments, "--points")) axes.points = arguments.points;
     return axes;
 }
 
 /// Loads the scenario and applies the --set options. The options may be invalid with the scenario's
 /// own lease. In that case, uses the shortest lease of the sweep with which they are valid.
-Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments,
-                                          const lease::SweepAxes& axes) {
+Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments, const SweepAxes& axes) {
     std::vector<std::string> sets = arguments.sets;
     std::erase_if(sets, [&](const auto& set) { return is_replaced_by_renew(arguments, set); });
     const auto load = [&] {
-        return load_scenario(arguments.scenario, {{}, sets, {}, arguments.sets_from});
+        return cli::load_scenario(arguments.scenario, {{}, sets, {}, arguments.sets_from});
     };
     auto own = load();
     if (own || sets.empty()) return own;
     Error at_last_lease = own.error();
     sets.emplace_back();
     for (const Duration lease : axes.leases()) {
-        sets.back() = lease::RowSetting{lease}.sets().front();
+        sets.back() = RowSetting{lease}.sets().front();
         auto other = load();
         if (other) return other;
         at_last_lease = other.error();
@@ -93,13 +92,13 @@ Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments,
 }
 
 Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments,
-                                             const lease::SweepAxes& axes) {
+                                             const SweepAxes& axes) {
     auto loaded = load_for_sweep(arguments, axes);
     std::error_code code;
     if (!loaded && !arguments.scenario.ends_with(".toml") &&
         std::filesystem::is_regular_file(arguments.scenario, code))
-        return error_of(fmt::format("{0} is no scenario; to read it as a log, type --pauses {0}",
-                                    arguments.scenario));
+        return cli::error_of(fmt::format(
+            "{0} is no scenario; to read it as a log, type --pauses {0}", arguments.scenario));
     if (!loaded) return loaded;
     if (auto error = option_of_logs(arguments, scenario::has_frequencies(loaded.value())))
         return *std::move(error);
@@ -112,7 +111,7 @@ using Sets = std::vector<std::string>;
 Result<Sets> values_of(const LeaseArguments& arguments, const std::string& vary,
                        std::set<std::string>& keys) {
     const auto refused = [&](const char* why) {
-        return error_of(fmt::format("--vary {}: {}", harness::printable(vary), why));
+        return cli::error_of(fmt::format("--vary {}: {}", text::printable(vary), why));
     };
     const std::size_t equals = std::min(vary.find('='), vary.size());
     const std::string key = vary.substr(0, equals);
@@ -136,7 +135,7 @@ Result<std::vector<Sets>> combinations_of(const LeaseArguments& arguments) {
         const auto values = values_of(arguments, vary, keys);
         if (!values) return values.error();
         if (all.size() * values.value().size() > most)
-            return error_of(
+            return cli::error_of(
                 fmt::format("--vary: expected at most {} combinations of values", most));
         for (const Sets& earlier : std::exchange(all, {}))
             for (const std::string& value : values.value())
@@ -145,8 +144,8 @@ Result<std::vector<Sets>> combinations_of(const LeaseArguments& arguments) {
     return all;
 }
 
-Result<lease::Variant> variant_of(const LeaseArguments& arguments, const Sets& sets,
-                                  const std::string& renew) {
+Result<Variant> variant_of(const LeaseArguments& arguments, const Sets& sets,
+                           const std::string& renew) {
     LeaseArguments own = arguments;
     own.renew = renew;
     const auto axes = axes_of_sweep(own);
@@ -163,8 +162,7 @@ Result<lease::Variant> variant_of(const LeaseArguments& arguments, const Sets& s
     }
     Sets names = sets;
     if (renew != arguments.renew) names.push_back("a renewal every " + renew);
-    return lease::Variant{sets, harness::printable(joined(names)), std::move(loaded).value(),
-                          axes.value()};
+    return Variant{sets, text::printable(joined(names)), std::move(loaded).value(), axes.value()};
 }
 
 }  // namespace
@@ -177,13 +175,13 @@ bool is_replaced_by_renew(const LeaseArguments& arguments, const std::string& se
     return !arguments.renew.empty() && set.starts_with("lease.renew_every=");
 }
 
-Result<std::vector<lease::Variant>> variants_of(const LeaseArguments& arguments) {
+Result<std::vector<Variant>> variants_of(const LeaseArguments& arguments) {
     const auto combinations = combinations_of(arguments);
     if (!combinations) return combinations.error();
     // A list of times is an axis of one variant. Shares such as lease/3,lease/6 are not.
     const Sets renewals = arguments.renew.contains("lease") ? scenario::split(arguments.renew)
                                                             : Sets{arguments.renew};
-    std::vector<lease::Variant> variants;
+    std::vector<Variant> variants;
     for (const Sets& sets : combinations.value())
         for (const std::string& renew : renewals) {
             auto variant = variant_of(arguments, sets, renew);
@@ -196,18 +194,18 @@ Result<std::vector<lease::Variant>> variants_of(const LeaseArguments& arguments)
 Result<lease::month::MonthQuestion> question_of(const LeaseArguments& arguments) {
     lease::month::MonthQuestion question{.seed = arguments.seed};
     for (const std::string& text : arguments.wants) {
-        auto want = lease::parse_want(text);
+        auto want = parse_want(text);
         if (!want) return want.error();
         question.wants.push_back(std::move(want).value());
     }
     std::optional<double> stated;
     if (!arguments.loss_cost.empty()) {
-        const auto cost = lease::parse_length("--loss-cost", arguments.loss_cost);
+        const auto cost = parse_length("--loss-cost", arguments.loss_cost);
         if (!cost) return cost.error();
-        stated = lease::in_seconds(cost.value());
+        stated = in_seconds(cost.value());
     }
-    question.loss_cost_s = lease::loss_cost_of(stated, question.wants);
+    question.loss_cost_s = loss_cost_of(stated, question.wants);
     return question;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::lease::command

@@ -7,7 +7,7 @@
 #include <vector>
 
 /// Reads the options of `lease SCENARIO`.
-namespace lockstep::cli {
+namespace lockstep::lease::command {
 
 inline constexpr const char* usual_leases = "2s..60s";
 
@@ -15,7 +15,7 @@ bool has_typed(const LeaseArguments& arguments, std::string_view option);
 bool is_replaced_by_renew(const LeaseArguments& arguments, const std::string& set);
 
 /// Loads the scenario for each combination of the values of --vary.
-Result<std::vector<lease::Variant>> variants_of(const LeaseArguments& arguments);
+Result<std::vector<Variant>> variants_of(const LeaseArguments& arguments);
 Result<lease::month::MonthQuestion> question_of(const LeaseArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::lease::command

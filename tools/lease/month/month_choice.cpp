@@ -23,7 +23,7 @@ double price_of(const LeaseRow* row) {
     return month_of(row).cost.value;
 }
 std::string lease_of(const LeaseRow* row) {
-    return harness::span_text(row->setting.lease);
+    return text::span_text(row->setting.lease);
 }
 
 Rows priced(Rows rows) {
@@ -72,7 +72,7 @@ std::string miss_of(const LeaseRow* row, const std::vector<Want>& wants) {
     const auto first = std::ranges::find(all, is_sure ? Proof::Missed : Proof::Open);
     return fmt::format(
         "{} '{}'", is_sure ? "misses" : "is not known to meet",
-        harness::printable(wants.at(static_cast<std::size_t>(first - all.begin())).text));
+        text::printable(wants.at(static_cast<std::size_t>(first - all.begin())).text));
 }
 
 bool is_tie(const LeaseRow* one, const LeaseRow* other) {

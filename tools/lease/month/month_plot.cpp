@@ -22,17 +22,18 @@ struct Bar {
     const RowMonth* month;
 };
 
-void draw_legend(Canvas& canvas) {
+void draw_legend(plot::Canvas& canvas) {
     double left = 2;
     for (const Cause& cause : causes) {
         canvas.rect({left, 26}, 14, 14, cause.style);
         canvas.text({left + 19, 38}, cause.name, "tick");
-        left += text_width(cause.name, 14) + 34;
+        left += plot::text_width(cause.name, 14) + 34;
     }
 }
 
 /// `y` takes the costs in units of `unit` seconds.
-void draw_bar(Canvas& canvas, const Bar& bar, const Scale& y, double unit, Place middle_and_width) {
+void draw_bar(plot::Canvas& canvas, const Bar& bar, const plot::Scale& y, double unit,
+              plot::Place middle_and_width) {
     const auto [x, width] = middle_and_width;
     const RowMonth& month = *bar.month;
     const std::array ends{month.stalled.value, month.stalled.value + month.blocked.value,
@@ -49,20 +50,20 @@ void draw_bar(Canvas& canvas, const Bar& bar, const Scale& y, double unit, Place
     const double top = y.at(month.cost.interval.high / unit);
     canvas.line({x, y.at(month.cost.interval.low / unit)}, {x, top}, "whisker");
     const std::string cost = cost_text(month.cost.value);
-    const bool is_cut_off = top < plot_area.top + 1;
+    const bool is_cut_off = top < plot::plot_area.top + 1;
     if (is_cut_off) canvas.polygon({{x, top - 9}, {x + 6, top - 1}, {x - 6, top - 1}}, "arrow");
-    if (month.is_chosen || text_width(cost, 14) < width * 1.05)
+    if (month.is_chosen || plot::text_width(cost, 14) < width * 1.05)
         canvas.text({x, is_cut_off ? top + 18 : top - 6}, cost,
                     month.is_chosen ? "label mid strong" : "label mid");
-    canvas.text({x, plot_area.bottom + 18}, tick_text(in_seconds(bar.lease)),
+    canvas.text({x, plot::plot_area.bottom + 18}, plot::tick_text(in_seconds(bar.lease)),
                 month.is_chosen ? "mid strong" : "tick mid");
     if (!month.is_chosen) return;
     canvas.text({x, top - 24}, "chosen", "label mid strong");
     const double height = y.at(month.cost.value / unit);
-    canvas.rect({x - width * 0.32, height}, width * 0.64, plot_area.bottom - height, "pick");
+    canvas.rect({x - width * 0.32, height}, width * 0.64, plot::plot_area.bottom - height, "pick");
 }
 
-void draw_bars(Canvas& canvas, const std::vector<Bar>& bars) {
+void draw_bars(plot::Canvas& canvas, const std::vector<Bar>& bars) {
     double least = unbounded;
     double most = 1;
     for (const Bar& bar : bars) {
@@ -73,15 +74,18 @@ void draw_bars(Canvas& canvas, const std::vector<Bar>& bars) {
     const double top = std::max(std::min(most * 1.2, least * 3), 1.0);
     const bool has_hours = top > 2 * 3'600;
     const double unit = has_hours ? 3'600 : 60;
-    const Scale y = Scale::linear(0, top / unit, plot_area.bottom, plot_area.top);
-    draw_y_axis(canvas, {.x = {}, .y = y});
+    const plot::Scale y =
+        plot::Scale::linear(0, top / unit, plot::plot_area.bottom, plot::plot_area.top);
+    plot::draw_y_axis(canvas, {.x = {}, .y = y});
     canvas.text({2, 16}, has_hours ? "cost, hours a month" : "cost, minutes a month", "title");
-    canvas.text({(plot_area.left + plot_area.right) / 2, plot_area.bottom + 40}, "lease, s",
-                "title mid");
-    const double width = (plot_area.right - plot_area.left) / static_cast<double>(bars.size());
+    canvas.text({(plot::plot_area.left + plot::plot_area.right) / 2, plot::plot_area.bottom + 40},
+                "lease, s", "title mid");
+    const double width =
+        (plot::plot_area.right - plot::plot_area.left) / static_cast<double>(bars.size());
     for (std::size_t i = 0; i < bars.size(); ++i)
-        draw_bar(canvas, bars[i], y, unit,
-                 {plot_area.left + (static_cast<double>(i) + 0.5) * width, std::min(width, 90.0)});
+        draw_bar(
+            canvas, bars[i], y, unit,
+            {plot::plot_area.left + (static_cast<double>(i) + 0.5) * width, std::min(width, 90.0)});
 }
 
 }  // namespace
@@ -100,7 +104,7 @@ std::vector<Drawing> month_drawings(const ScenarioSweep& sweep) {
             "What a month costs" + (name.empty() ? "" : " with " + name),
             "A short lease interrupts holders. A long one keeps locks blocked after a crash. The "
             "thin lines are 95% intervals, and an arrow marks a bar that is cut off.",
-            plot_width, plot_height, Canvas());
+            plot::plot_width, plot::plot_height, plot::Canvas());
         draw_legend(plot.canvas);
         draw_bars(plot.canvas, bars);
     }

@@ -56,7 +56,7 @@ SweepView::Line line_of(const LeaseRow& row) {
                 scenario::text_of(scenario::DurationRange{cell.shortest / million * million,
                                                           cell.longest / million * million}),
                 role_words.at(static_cast<std::size_t>(cell.role)), number_text(cell.incidents),
-                cost_text(cell.figures.cost.value), harness::counted(cell.samples, "sample")));
+                cost_text(cell.figures.cost.value), text::counted(cell.samples, "sample")));
     return line;
 }
 
@@ -80,7 +80,7 @@ std::vector<std::string> harmless_faults(const ScenarioSweep& sweep) {
     }
     return mapped(fewest, [](const auto& one) {
         return fmt::format("{} counts as harmless for a lease if it interrupted nobody in {}",
-                           one.first, harness::counted(one.second, "sample"));
+                           one.first, text::counted(one.second, "sample"));
     });
 }
 
@@ -109,10 +109,10 @@ SweepView month_view(const ScenarioSweep& sweep) {
     for (const LeaseRow& row : sweep.rows) runs += row.tally.runs();
     const bool has_failed = std::ranges::any_of(
         sweep.rows, [](const LeaseRow& row) { return row.failure.has_value(); });
-    view.notes.emplace_back(
-        "tested", fmt::format("{} on {}; {} of {} broke a promise", sweep.scenario.name,
-                              harness::subject_and_client({&sweep.scenario, 1}),
-                              has_failed ? "some" : "none", harness::counted(runs, "run")));
+    view.notes.emplace_back("tested",
+                            fmt::format("{} on {}; {} of {} broke a promise", sweep.scenario.name,
+                                        harness::subject_and_client({&sweep.scenario, 1}),
+                                        has_failed ? "some" : "none", text::counted(runs, "run")));
     for (std::string& seen : harmless_faults(sweep))
         view.notes.emplace_back("seen", std::move(seen));
     view.notes.emplace_back(

@@ -143,7 +143,7 @@ std::optional<Error> unmeasurable_target(const Fleet& fleet, const std::vector<W
                                      : std::ranges::contains(others, want.metric->name))
             continue;
         return Error{
-            fmt::format("--want '{}': {}", harness::printable(want.text),
+            fmt::format("--want '{}': {}", text::printable(want.text),
                         is_about_takeovers(want)
                             ? R"(a takeover needs two workers, and a "crash-kill" of "each-client")"
                             : "the month of a scenario has no such figure; expected interruptions, "

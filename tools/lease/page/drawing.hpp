@@ -16,7 +16,7 @@ struct Drawing {
     std::string caption;  ///< one sentence that says how to read the plot
     double width = 0;
     double height = 0;
-    Canvas canvas;
+    plot::Canvas canvas;
 };
 
 /// A plot of the page, as a standalone SVG file.
@@ -29,6 +29,7 @@ std::vector<Plot> plots_of(const std::vector<Drawing>& drawings);
 
 /// Draws an interval as a thin line with end marks. An arrow means that it has no upper bound. The
 /// values of the interval belong to the y axis.
-void draw_whisker(Canvas& canvas, const Frame& frame, double x, const Interval& interval);
+void draw_whisker(plot::Canvas& canvas, const plot::Frame& frame, double x,
+                  const Interval& interval);
 
 }  // namespace lockstep::lease

@@ -96,7 +96,7 @@ std::string page_head(std::string_view title) {
         "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"/>\n"
         "<title>{0}</title>\n<style>\n{1}{2}{3}{4}</style>\n</head>\n<body>\n<header>\n<h1>{0}</"
         "h1>\n",
-        harness::escaped(title), harness::palette(), plot_style(), harness::page_basics(),
+        text::escaped(title), text::palette(), plot::plot_style(), text::page_basics(),
         page_style());
 }
 

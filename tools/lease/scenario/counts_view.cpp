@@ -14,7 +14,7 @@
 namespace lockstep::lease {
 namespace {
 
-using harness::grouped;
+using text::grouped;
 
 using Cells = SweepView::Cells;
 
@@ -77,7 +77,7 @@ std::string answer_for(const ScenarioSweep& sweep, const Series& series) {
             continue;
         return fmt::format(
             "{} is the shortest lease that interrupted nobody.{}",
-            harness::span_text(row->setting.lease),
+            text::span_text(row->setting.lease),
             figures.takeover_median
                 ? fmt::format(" A takeover then takes {}.", tenths(figures.takeover_median->value))
                 : "");
@@ -105,7 +105,7 @@ SweepView counts_view(const ScenarioSweep& sweep) {
         "tested",
         fmt::format("{} on {}. Each row gets the same {}, with the same faults.",
                     sweep.scenario.name, harness::subject_and_client({&sweep.scenario, 1}),
-                    harness::counted(sweep.seeds, "seed")));
+                    text::counted(sweep.seeds, "seed")));
     for (std::string& note : sweep_notes(sweep)) view.notes.emplace_back("note", std::move(note));
     return view;
 }

@@ -14,7 +14,7 @@
 namespace lockstep::lease {
 namespace {
 
-using harness::span_text;
+using text::span_text;
 
 /// Returns the value of the service setting `name` as a duration. Returns the default if the
 /// scenario does not set it, and zero if the service has no such setting.

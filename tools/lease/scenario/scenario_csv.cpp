@@ -24,7 +24,7 @@ std::string csv_of(const std::string& text) {
     // A spreadsheet takes a cell that begins with a sign such as - or = for a formula.
     const bool is_plain = text.empty() || std::isalnum(static_cast<unsigned char>(text[0])) != 0;
     std::string quoted = is_plain ? "" : "note: ";
-    for (const char c : harness::printable(text)) quoted += c == '"' ? "\"\"" : std::string(1, c);
+    for (const char c : text::printable(text)) quoted += c == '"' ? "\"\"" : std::string(1, c);
     return text.empty() ? "" : '"' + quoted + '"';
 }
 template <class T>

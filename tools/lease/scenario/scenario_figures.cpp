@@ -201,7 +201,7 @@ void add_notes_on_renewals(const ScenarioSweep& sweep, std::vector<std::string>&
 }  // namespace
 
 std::string promises_text(const LeaseRow& row, const std::string& not_exercised) {
-    if (row.broken_runs > 0) return "BROKEN in " + harness::counted(row.broken_runs, "run");
+    if (row.broken_runs > 0) return "BROKEN in " + text::counted(row.broken_runs, "run");
     const auto with = [&](PromiseResult result) {
         return std::ranges::count_if(
             both_promises, [&](PromiseId id) { return row.tally.promise(id)[result] > 0; });
@@ -246,7 +246,7 @@ std::optional<Duration> renewal_shown(const LeaseRow& row) {
 }
 
 std::string base_of_counts(const ScenarioSweep& sweep) {
-    return "in " + harness::counted(sweep.seeds, "run");
+    return "in " + text::counted(sweep.seeds, "run");
 }
 
 std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {

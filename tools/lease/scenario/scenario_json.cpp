@@ -17,7 +17,7 @@
 namespace lockstep::lease {
 namespace {
 
-using history::JsonObject;
+using text::JsonObject;
 
 std::string json_of(double number) {
     return std::isfinite(number) ? fmt::format("{}", number) : "null";
@@ -29,7 +29,7 @@ std::string json_of(Duration time) {
     return json_of(in_seconds(time));
 }
 std::string json_of(const std::string& text) {
-    return text.empty() ? "null" : history::quoted(harness::printable(text));
+    return text.empty() ? "null" : text::quoted(text::printable(text));
 }
 std::string json_of(const Estimate& estimate) {
     return JsonObject()
@@ -78,9 +78,9 @@ std::string month_json(const std::optional<month::RowMonth>& figures) {
         .raw("takeover_s", json_of(figures->takeover))
         .raw("renewals_per_s", json_of(figures->renewals))
         .raw("pause_survived_s", json_of(figures->survived))
-        .raw("targets_met", history::array_of(figures->targets, proof_json))
+        .raw("targets_met", text::array_of(figures->targets, proof_json))
         .raw("chosen", figures->is_chosen ? "true" : "false")
-        .raw("cells", history::array_of(figures->cells, cell_json))
+        .raw("cells", text::array_of(figures->cells, cell_json))
         .str();
 }
 

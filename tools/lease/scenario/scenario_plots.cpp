@@ -76,15 +76,17 @@ public:
     /// Chooses the scales and draws the axes. Set `may_be_logarithmic` only if y is never zero.
     void draw_frame(const std::string& y_title, bool may_be_logarithmic) {
         x_.widen(2, 1.12);
-        frame_.x = Scale::of(x_.low, x_.high, plot_area.left, plot_area.right);
+        frame_.x = plot::Scale::of(x_.low, x_.high, plot::plot_area.left, plot::plot_area.right);
         const bool is_logarithmic = may_be_logarithmic && y_.high > 10 * y_.low;
         if (is_logarithmic) y_.widen(2, 1.3);
-        frame_.y = is_logarithmic ? Scale::of(y_.low, y_.high, plot_area.bottom, plot_area.top)
-                                  : Scale::linear(0, y_.high * 1.08, plot_area.bottom - zero_lift,
-                                                  plot_area.top);
-        draw_axes(canvas_, frame_,
-                  renewals_on_x_ ? "renewal interval, s (log scale)" : "lease, s (log scale)",
-                  is_logarithmic ? y_title + " (log scale)" : y_title);
+        frame_.y =
+            is_logarithmic
+                ? plot::Scale::of(y_.low, y_.high, plot::plot_area.bottom, plot::plot_area.top)
+                : plot::Scale::linear(0, y_.high * 1.08, plot::plot_area.bottom - plot::zero_lift,
+                                      plot::plot_area.top);
+        plot::draw_axes(canvas_, frame_,
+                        renewals_on_x_ ? "renewal interval, s (log scale)" : "lease, s (log scale)",
+                        is_logarithmic ? y_title + " (log scale)" : y_title);
     }
 
     /// Draws the curves. Returns true if it has also drawn labels for them. The caller then has no
@@ -96,7 +98,7 @@ public:
         double left = 2;
         const auto write = [&](const std::string& text) {
             canvas_.text({left, 38}, text, "tick");
-            left += text_width(text, 14) + 10;
+            left += plot::text_width(text, 14) + 10;
         };
         if (curves.begin()->first.seconds > 0) write(renewals_on_x_ ? "lease:" : "renews every:");
         std::size_t number = 0;
@@ -121,7 +123,7 @@ public:
     void draw_marks(const Curves& curves, bool as_dots) {
         for (const auto& [other, curve] : curves)
             for (const auto& point : curve) {
-                const Place at = place_of(point);
+                const plot::Place at = place_of(point);
                 canvas_.open("setting", title_of(point, other.seconds));
                 draw_interval(at, point.second.interval);
                 if (as_dots)
@@ -135,7 +137,7 @@ public:
     bool has_arrows() const { return has_arrows_; }
 
 private:
-    Place place_of(const Curve::value_type& point) const {
+    plot::Place place_of(const Curve::value_type& point) const {
         return frame_.at(point.first, point.second.value);
     }
 
@@ -146,7 +148,7 @@ private:
                            point.second.value);
     }
 
-    void draw_interval(Place at, const Interval& interval) {
+    void draw_interval(plot::Place at, const Interval& interval) {
         if (interval.low == interval.high) return;
         if (std::isfinite(interval.high)) return draw_whisker(canvas_, frame_, at.x, interval);
         has_arrows_ = true;
@@ -156,11 +158,11 @@ private:
         canvas_.polygon({{at.x, at.y - 16}, {at.x + 3, at.y - 9}, {at.x - 3, at.y - 9}}, "arrow");
     }
 
-    Canvas& canvas_;
+    plot::Canvas& canvas_;
     const bool renewals_on_x_;
-    Extent x_;
-    Extent y_;
-    Frame frame_;
+    plot::Extent x_;
+    plot::Extent y_;
+    plot::Frame frame_;
     bool has_arrows_ = false;
 };
 
@@ -170,13 +172,14 @@ Drawing losses_plot(const ScenarioSweep& sweep, const Curves& losses) {
         "Holders that were interrupted",
         "A living holder must stop if it cannot renew its lease in time. The thin bars are 95% "
         "intervals, which more --seeds make narrower.",
-        plot_width,
-        plot_height,
+        plot::plot_width,
+        plot::plot_height,
         {}};
     SweepPlot drawn(sweep, plot);
     drawn.make_room_for(losses);
     drawn.draw_frame("holders interrupted " + base_of_counts(sweep), false);
-    if (!drawn.draw_lines(losses)) Legend(plot.canvas).add(Legend::Sign::Whisker, "95% interval");
+    if (!drawn.draw_lines(losses))
+        plot::Legend(plot.canvas).add(plot::Legend::Sign::Whisker, "95% interval");
     drawn.draw_marks(losses, true);
     return plot;
 }
@@ -187,18 +190,18 @@ Drawing takeover_plot(const ScenarioSweep& sweep, const Curves& median, const Cu
                  fmt::format("The others wait until the dead holder's lease has expired. A dot is "
                              "the median{}.",
                              p99.empty() ? "" : ", and the bar above it the p99"),
-                 plot_width,
-                 plot_height,
+                 plot::plot_width,
+                 plot::plot_height,
                  {}};
     SweepPlot drawn(sweep, plot);
     drawn.make_room_for(median);
     drawn.make_room_for(p99);
     drawn.draw_frame("seconds until a worker has the lock again", true);
     if (!drawn.draw_lines(median)) {
-        Legend signs(plot.canvas);
-        signs.add(Legend::Sign::Line, "median");
-        if (!p99.empty()) signs.add(Legend::Sign::Tick, "p99");
-        signs.add(Legend::Sign::Whisker, "95% interval");
+        plot::Legend signs(plot.canvas);
+        signs.add(plot::Legend::Sign::Line, "median");
+        if (!p99.empty()) signs.add(plot::Legend::Sign::Tick, "p99");
+        signs.add(plot::Legend::Sign::Whisker, "95% interval");
     }
     drawn.draw_marks(p99, false);
     drawn.draw_marks(median, true);
@@ -220,8 +223,8 @@ Drawing work_plot(const ScenarioSweep& sweep, const Curves& longest) {
         "The longest time without work",
         "It lies between two accepted writes or calls. Faults, elections and leases count, "
         "but the workload's own hold, think time and period do not.",
-        plot_width,
-        plot_height,
+        plot::plot_width,
+        plot::plot_height,
         {}};
     SweepPlot drawn(sweep, plot);
     drawn.make_room_for(longest);

@@ -14,7 +14,7 @@
 namespace lockstep::lease {
 namespace {
 
-using harness::escaped;
+using text::escaped;
 
 SweepView view_of(const ScenarioSweep& sweep) {
     SweepView view = sweep.question ? month::month_view(sweep) : counts_view(sweep);
@@ -54,7 +54,7 @@ std::vector<const LeaseRow*> failures_to_show(const ScenarioSweep& sweep, bool a
 }
 
 std::vector<std::string> sweep_doubts(const ScenarioSweep& sweep) {
-    const harness::Verdict verdict = verdict_of(sweep);
+    const harness::OverallVerdict verdict = verdict_of(sweep);
     std::vector<std::string> lines;
     for (const std::string& text : verdict.texts(harness::Status::Undecided))
         if (text != no_lease_meets_targets)
@@ -87,14 +87,15 @@ std::string html_table(const SweepView& view) {
     return out + "</tbody></table></div>\n";
 }
 
-std::string text_table(const SweepView& view, const harness::Printing& how) {
-    using harness::Table, harness::Tone;
-    std::vector<Table::Align> columns(view.headings.front().size(), Table::Align::Right);
-    columns.back() = Table::Align::Left;
-    if (view.headings.back().front() == "with") columns.front() = Table::Align::Left;
-    Table table(columns);
+std::string text_table(const SweepView& view, const text::Printing& how) {
+    using text::Table, text::Tone;
+    std::vector<text::Table::Align> columns(view.headings.front().size(),
+                                            text::Table::Align::Right);
+    columns.back() = text::Table::Align::Left;
+    if (view.headings.back().front() == "with") columns.front() = text::Table::Align::Left;
+    text::Table table(columns);
     const auto add_row = [&](const SweepView::Cells& texts, Tone tone) {
-        std::vector<Table::Cell> cells;
+        std::vector<text::Table::Cell> cells;
         for (const std::string& text : texts) cells.push_back({text, tone});
         table.row(cells);
     };
@@ -102,10 +103,9 @@ std::string text_table(const SweepView& view, const harness::Printing& how) {
     for (const SweepView::Line& line : view.lines) {
         add_row(line.cells, line.row->failure ? Tone::Bad : Tone::Plain);
         for (const std::string& remark : line.remarks)
-            table.note({harness::wrapped(remark, 2, how.width), Tone::Warn});
+            table.note({text::wrapped(remark, 2, how.width), Tone::Warn});
         if (!line.row->refusal.empty())
-            table.note(
-                {harness::wrapped("refused: " + line.row->refusal, 2, how.width), Tone::Warn});
+            table.note({text::wrapped("refused: " + line.row->refusal, 2, how.width), Tone::Warn});
         if (how.verbose)
             for (const std::string& detail : line.details) table.note({detail, Tone::Faint});
     }
@@ -114,28 +114,27 @@ std::string text_table(const SweepView& view, const harness::Printing& how) {
 
 }  // namespace
 
-std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& how) {
-    using harness::Tone;
+std::string scenario_text(const ScenarioSweep& sweep, const text::Printing& how) {
+    using text::Tone;
     const SweepView view = view_of(sweep);
     std::string out;
     for (const std::string& line : view.answer)
-        out += harness::wrapped(line, 0, how.width, how.paint, Tone::Strong) + "\n";
+        out += text::wrapped(line, 0, how.width, how.paint, Tone::Strong) + "\n";
     out += "\n" + text_table(view, how) + "\n";
     if (how.verbose)
-        for (const std::string& line : view.legend)
-            out += harness::wrapped(line, 0, how.width) + "\n";
+        for (const std::string& line : view.legend) out += text::wrapped(line, 0, how.width) + "\n";
     std::size_t indent = 0;
     for (const auto& [label, note] : view.notes) indent = std::max(indent, label.size() + 2);
     for (const auto& [label, note] : view.notes)
         out += how.paint(label == "note" ? Tone::Warn : Tone::Faint,
                          fmt::format("{:{}}", label, indent)) +
-               harness::wrapped(note, indent, how.width) + "\n";
+               text::wrapped(note, indent, how.width) + "\n";
     if (!how.verbose) out += how.paint(Tone::Faint, "--verbose explains the columns.") + "\n";
     for (const std::string& doubt : sweep_doubts(sweep))
-        out += harness::wrapped(doubt, 0, how.width, how.paint, Tone::Bad) + "\n";
+        out += text::wrapped(doubt, 0, how.width, how.paint, Tone::Bad) + "\n";
     for (const LeaseRow* row : failures_to_show(sweep, how.verbose))
         out += fmt::format("{}  {}\n      reproduce: {}\n", how.paint(Tone::Bad, "FAIL"),
-                           harness::wrapped(harness::printable(failure_text(*row)), 6, how.width),
+                           text::wrapped(text::printable(failure_text(*row)), 6, how.width),
                            row->reproduce);
     return out;
 }
@@ -157,7 +156,8 @@ std::string scenario_page(const ScenarioSweep& sweep) {
         out += fmt::format(
             "<figure id=\"{}\"{}>\n<h2>{}</h2>\n{}<figcaption>{}</figcaption>\n</figure>\n",
             plot.name, sweep.question ? R"( style="max-width: 40rem")" : "", escaped(plot.title),
-            svg_of(plot.canvas, plot.width, plot.height, plot.title, false), escaped(plot.caption));
+            plot::svg_of(plot.canvas, plot.width, plot.height, plot.title, false),
+            escaped(plot.caption));
     out += fmt::format("</div>\n<h2>All leases</h2>\n{}<p class=\"hint\">{}</p>\n",
                        html_table(view), escaped(joined(view.legend, " ")));
     for (const auto& [label, note] : view.notes)

@@ -10,7 +10,7 @@
 /// Reports a sweep over a scenario.
 namespace lockstep::lease {
 
-std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& how);
+std::string scenario_text(const ScenarioSweep& sweep, const text::Printing& how);
 std::string scenario_page(const ScenarioSweep& sweep);
 std::string scenario_csv(const ScenarioSweep& sweep);
 std::string scenario_json(const ScenarioSweep& sweep, const std::string& version);

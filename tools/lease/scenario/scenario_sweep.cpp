@@ -60,7 +60,7 @@ std::vector<LeaseRow*> accepted_rows(SweepRuns& sweep) {
     return accepted;
 }
 
-void judge_month(const ScenarioSweep& sweep, harness::Verdict& verdict) {
+void judge_month(const ScenarioSweep& sweep, harness::OverallVerdict& verdict) {
     using harness::Status;
     if (std::ranges::any_of(
             sweep.rows, [](const LeaseRow& row) { return row.month && !row.month->is_known(); }))
@@ -212,9 +212,9 @@ Result<ScenarioSweep> sweep_scenario(const SweepRequest& request, harness::Origi
     return ScenarioSweep{std::move(sweep), std::move(settled)};
 }
 
-harness::Verdict verdict_of(const ScenarioSweep& sweep) {
+harness::OverallVerdict verdict_of(const ScenarioSweep& sweep) {
     using harness::Status;
-    harness::Verdict verdict = harness::verdict_of(sweep.exploration);
+    harness::OverallVerdict verdict = harness::verdict_of(sweep.exploration);
     // A sweep is meant to reach leases that do not work, so one that does is enough.
     bool has_worked = false;
     for (const LeaseRow& row : sweep.rows) {

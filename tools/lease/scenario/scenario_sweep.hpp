@@ -108,6 +108,6 @@ Result<ScenarioSweep> sweep_scenario(const SweepRequest& request, harness::Origi
                                      std::uint64_t seeds);
 
 inline constexpr const char* no_lease_meets_targets = "no lease meets the targets";
-harness::Verdict verdict_of(const ScenarioSweep& sweep);
+harness::OverallVerdict verdict_of(const ScenarioSweep& sweep);
 
 }  // namespace lockstep::lease

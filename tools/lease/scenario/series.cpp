@@ -18,13 +18,12 @@ std::vector<Series> series_of(const SweepRuns& sweep) {
 std::string series_name(const LeaseRow& row) {
     if (!row.listed_renewal) return row.variant_name;
     return fmt::format("{}{}a renewal every {}", row.variant_name,
-                       row.variant_name.empty() ? "" : ", ",
-                       harness::span_text(*row.listed_renewal));
+                       row.variant_name.empty() ? "" : ", ", text::span_text(*row.listed_renewal));
 }
 
 std::string row_name(const LeaseRow& row) {
-    return harness::span_text(row.setting.lease) +
-           (row.listed_renewal ? " renewed every " + harness::span_text(*row.listed_renewal) : "") +
+    return text::span_text(row.setting.lease) +
+           (row.listed_renewal ? " renewed every " + text::span_text(*row.listed_renewal) : "") +
            (row.variant_name.empty() ? "" : " and " + row.variant_name);
 }
 

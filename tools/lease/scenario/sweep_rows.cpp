@@ -18,8 +18,8 @@
 namespace lockstep::lease {
 namespace {
 
-using harness::span_text;
 using scenario::Scenario;
+using text::span_text;
 
 constexpr std::size_t values_in_one_range = 9;
 constexpr std::size_t values_in_each_of_two_ranges = 5;

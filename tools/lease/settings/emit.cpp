@@ -23,7 +23,7 @@ std::string go_text(Duration d) {
 /// client-go tries to release for up to renewDeadline before it cancels the leader's context.
 std::string release_advice(const Setting& s, Duration round_trip, Ppm drift) {
     const std::string works =
-        harness::span_text(std::min(round_trip, s.deadline) + s.believes_for() + s.deadline);
+        text::span_text(std::min(round_trip, s.deadline) + s.believes_for() + s.deadline);
     if (s.accepts_slow_release)
         return fmt::format(
             "ReleaseOnCancel is on, as always in library-go. If its requests hang, a cut-off "
@@ -35,7 +35,7 @@ std::string release_advice(const Setting& s, Duration round_trip, Ppm drift) {
             "ReleaseOnCancel is not safe with your round trips, so leave it off. A leader that "
             "gives up works until its release is answered, for up to {} beside the next leader. "
             "Without it, a takeover after a deploy is as slow as after a crash.",
-            harness::span_text(round_trip));
+            text::span_text(round_trip));
     if (s.release_on_cancel)
         return fmt::format(
             "Turn ReleaseOnCancel on, and end your work before you cancel the context. A cut-off "
@@ -84,22 +84,22 @@ Result<Emitted> kubernetes(const Setting& setting, Duration round_trip, Ppm drif
     s = renewing(setting.renew_every);
     if (s.renew_every.ns > 0 && !why_refused(systems::kubernetes, s).empty()) {
         s = renewing(std::min(asked / 2, lease / 3));
-        made.notes.push_back(fmt::format(
-            "retryPeriod is {} instead of {}, because Kubernetes "
-            "needs renewDeadline > 1.2 x retryPeriod.",
-            harness::span_text(s.renew_every), harness::span_text(setting.renew_every)));
+        made.notes.push_back(
+            fmt::format("retryPeriod is {} instead of {}, because Kubernetes "
+                        "needs renewDeadline > 1.2 x retryPeriod.",
+                        text::span_text(s.renew_every), text::span_text(setting.renew_every)));
     }
     if (s.deadline < asked)
         made.notes.push_back(fmt::format(
             "renewDeadline is {} instead of {}, because client-go starts it one retryPeriod after "
             "the last renewal{}.",
-            harness::span_text(s.deadline), harness::span_text(asked),
+            text::span_text(s.deadline), text::span_text(asked),
             s.release_on_cancel ? ", and then tries to release for as long" : ""));
     if (s.deadline.ns <= 0 || s.renew_every.ns <= 0)
         return Error{
             fmt::format("--emit kubernetes: a lease of {} is too short; expected leaseDuration > "
                         "renewDeadline > 1.2 x retryPeriod, with leaseDuration in whole seconds",
-                        harness::span_text(setting.lease)),
+                        text::span_text(setting.lease)),
             "", 0, 0};
     if (setting.lock_delay.ns > 0)
         made.notes.emplace_back("Leader election has no lock delay, so yours is left out.");
@@ -140,7 +140,7 @@ Result<Emitted> etcd(const Setting& setting) {
     if (setting.renew_every * 3 < setting.lease - milliseconds(10))
         made.notes.push_back(
             fmt::format("etcd's client always renews after a third of the TTL, not every {}.",
-                        harness::span_text(setting.renew_every)));
+                        text::span_text(setting.renew_every)));
     if (setting.deadline != s.deadline)
         made.notes.emplace_back("etcd's client has no deadline that you can set.");
     if (setting.lock_delay.ns > 0)
@@ -171,7 +171,7 @@ Result<Emitted> lockstep_clients(const Setting& setting) {
     if (!own_clients_can_renew(s) || lease < server::Config().ttl_min)
         return Error{fmt::format("--emit lockstep: the clients cannot renew a lease of {} every "
                                  "{}; expected a longer lease, or a rarer renewal",
-                                 harness::span_text(lease), harness::span_text(s.renew_every)),
+                                 text::span_text(lease), text::span_text(s.renew_every)),
                      "", 0, 0};
     if (!own_clients_can_renew(setting))
         made.notes.emplace_back("The clients renew after a third of the lease at the latest.");

@@ -19,8 +19,7 @@ namespace {
 constexpr Duration longest_length = seconds(400'000'000);
 
 Error refused(std::string_view option, std::string_view text, std::string_view allowed) {
-    return {fmt::format("{}: '{}' is not a {}", option, harness::printable(text), allowed), "", 0,
-            0};
+    return {fmt::format("{}: '{}' is not a {}", option, text::printable(text), allowed), "", 0, 0};
 }
 
 Duration rounded(double ns) {
@@ -88,7 +87,7 @@ Duration Setting::believes_for() const {
 }
 
 std::string why_not(const Setting& setting) {
-    const auto text = [](Duration d) { return harness::span_text(d); };
+    const auto text = [](Duration d) { return text::span_text(d); };
     if (setting.lease < milliseconds(1))
         return fmt::format("a lease of {} is too short; expected at least 1 ms",
                            text(setting.lease));
@@ -134,7 +133,7 @@ Duration parameter(const Setting& setting, std::string_view axis) {
 }
 
 Result<Duration> parse_length(std::string_view option, std::string_view text) {
-    const std::optional<Duration> length = harness::read_length(text);
+    const std::optional<Duration> length = text::read_length(text);
     if (length && length->ns >= 0 && *length <= longest_length) return *length;
     return refused(option, text, "length of time; write 250ms, 15s, 1.5s, 2min, 1h, 7d or 1y");
 }
@@ -382,7 +381,7 @@ Result<Setting> keeping_deadline(Result<Setting> tried, const Choices& choices) 
         return tried;
     return Error{fmt::format("the holder would work for its whole lease of {}; expected a shorter "
                              "deadline",
-                             harness::span_text(tried.value().lease)),
+                             text::span_text(tried.value().lease)),
                  "", 0, 0};
 }
 
@@ -406,7 +405,7 @@ std::vector<Setting> grid(const Choices& choices, std::size_t points, std::strin
                         if (why.empty())
                             why = fmt::format(
                                 "with a lease of {} the holder would stop working before it begins",
-                                harness::span_text(lease));
+                                text::span_text(lease));
                         continue;
                     }
                     auto tried = keeping_deadline(candidate_of(setting, choices), choices);
@@ -434,7 +433,7 @@ std::optional<Error> refuse_impossible(const Choices& choices) {
             std::string why;
             if (grid(one, choices.points, why).empty())
                 return Error{
-                    fmt::format("{}: {} is impossible: {}", option, harness::span_text(value), why),
+                    fmt::format("{}: {} is impossible: {}", option, text::span_text(value), why),
                     "", 0, 0};
         }
     return std::nullopt;

@@ -13,9 +13,9 @@
 namespace lockstep::lease {
 namespace {
 
-using harness::span_text;
 using systems::Deadline;
 using systems::System;
+using text::span_text;
 
 /// Returns the shortest time from a renewal until another client may take the lock.
 Duration protected_for(const Setting& setting) {

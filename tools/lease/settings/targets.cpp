@@ -34,7 +34,7 @@ constexpr ShortName short_names[] = {{"interruptions", "losses"},
 /// Leaves one space between words, and turns hyphens into spaces.
 std::string squeezed(std::string_view text) {
     std::string out;
-    for (const char c : data::trimmed(text))
+    for (const char c : input::trimmed(text))
         if (c != ' ' || (!out.empty() && out.back() != ' ')) out += c == '-' ? ' ' : c;
     return out;
 }
@@ -57,16 +57,16 @@ std::string names() {
 }
 
 Error refused(std::string_view text, const std::string& why) {
-    return {fmt::format("--want '{}': {}", harness::printable(text), why), "", 0, 0};
+    return {fmt::format("--want '{}': {}", text::printable(text), why), "", 0, 0};
 }
 
 /// Returns the bound in the unit of the figure, or std::nullopt if the text has another unit.
 std::optional<double> bound_of(std::string_view text, const Metric& metric) {
-    text = data::trimmed(text);
+    text = input::trimmed(text);
     std::string_view rest = text;
     const auto number = take_decimal(rest);
     if (!number) return std::nullopt;
-    rest = data::trimmed(rest);
+    rest = input::trimmed(rest);
     if (metric.unit == "a month") {
         if (!rest.starts_with('/')) return std::nullopt;
         const double period = seconds_of(rest.substr(1));
@@ -148,7 +148,7 @@ Result<Want> parse_survival(std::string_view text, std::size_t sign, const Metri
     if (text[sign] != '>' || length <= 0)
         return refused(text,
                        fmt::format("expected a least length; write '{} > 60s'", survived.name));
-    return Want{std::string(data::trimmed(text)), &survived, unbounded, "", length, or_equal};
+    return Want{std::string(input::trimmed(text)), &survived, unbounded, "", length, or_equal};
 }
 
 Duration longest_wanted(const std::vector<Want>& wants, const Metric& survived) {
@@ -195,7 +195,7 @@ Result<Want> parse_want(std::string_view text) {
     const auto metric = std::ranges::find(metrics(), name, &Metric::name);
     if (metric == metrics().end())
         return refused(text, fmt::format("no figure is called '{}'; expected one of {}",
-                                         harness::printable(name), names()));
+                                         text::printable(name), names()));
     if (is_worst_case(*metric))
         return refused(text, fmt::format("the worst case has no upper limit; use '{} p99' instead",
                                          name.substr(0, name.size() - 6)));
@@ -208,11 +208,11 @@ Result<Want> parse_want(std::string_view text) {
             "expected a limit above 0, because no log can prove that something never happens");
     if (!value)
         return refused(text, fmt::format("'{}' is not a limit for {}; write '{} < {}'",
-                                         harness::printable(data::trimmed(bound)), metric->name,
+                                         text::printable(input::trimmed(bound)), metric->name,
                                          metric->name, example_of(*metric)));
-    Want want{std::string(data::trimmed(text)), &*metric, *value, ""};
+    Want want{std::string(input::trimmed(text)), &*metric, *value, ""};
     if (const std::size_t slash = bound.rfind('/'); slash != std::string_view::npos)
-        want.period = data::trimmed(bound.substr(slash + 1));
+        want.period = input::trimmed(bound.substr(slash + 1));
     return want;
 }
 

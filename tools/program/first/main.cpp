@@ -66,7 +66,8 @@ bool is_for_this_program(std::span<char*> arguments) {
            std::ranges::none_of(arguments, is_repro_of_live);
 }
 
-lockstep::cli::ExitCode hand_advice_over(const lockstep::cli::LeaseArguments& /*arguments*/) {
+lockstep::cli::ExitCode hand_advice_over(
+    const lockstep::lease::command::LeaseArguments& /*arguments*/) {
     hand_over();
     return lockstep::cli::bad_input(
         {"this program gives no advice from logs; type: script/run lease", {}});
@@ -76,7 +77,7 @@ lockstep::cli::ExitCode hand_advice_over(const lockstep::cli::LeaseArguments& /*
 lockstep::cli::Heading leases() {
     using lockstep::cli::add_absent, lockstep::cli::CommandLine;
     return {"Choose a lease",
-            {lockstep::cli::add_lease,
+            {lockstep::lease::command::add_lease,
              [](CommandLine& line) { give_advice_with(line, hand_advice_over); },
              [](CommandLine& line) {
                  add_absent(line, "data", "Summarises logs of pauses, latencies and disks");
@@ -113,5 +114,6 @@ int main(int argc, char** argv) {
     constexpr std::array<std::string_view, 2> look_ups{"list", "explain"};
     if (std::ranges::find_first_of(start().words, look_ups) == start().words.end())
         lockstep::harness::on_unknown_service(hand_over);
-    return cli::run_program({cli::headings_with(leases(), other_locks())}, argc, argv);
+    return cli::run_program({lockstep::program::headings_with(leases(), other_locks())}, argc,
+                            argv);
 }

@@ -26,14 +26,14 @@ int main(int argc, char** argv) {
     options.keep_log = true;
     const harness::Outcome outcome = harness::run(scenario.value(), seed, options);
     const auto demands = harness::demands_of(scenario.value(), seed);
-    const auto printing = harness::printing_for(STDOUT_FILENO, false);
-    harness::StoryOptions story;
+    const auto printing = text::printing_for(STDOUT_FILENO, false);
+    repro::StoryOptions story;
     story.is_short = true;
     story.paint = printing.paint;
     story.width = printing.width;
     const std::string& about = scenario.value().story;
     fmt::print("{}\n  {}\n\n{}\n{}", scenario.value().name, about.substr(0, about.find('\n')),
-               harness::tell_story(outcome, harness::resolve(scenario.value(), seed).plan, story),
+               repro::tell_story(outcome, harness::resolve(scenario.value(), seed).plan, story),
                harness::verdict_text(outcome, demands.value(), printing,
                                      harness::subject_and_client({&scenario.value(), 1})));
     return static_cast<int>(exit_code(harness::verdict_of(outcome, demands.value())));

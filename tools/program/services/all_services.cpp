@@ -5,7 +5,7 @@
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "tools/adversary/adversary_engine.hpp"
 
-void lockstep::services::add_all_services() {
+void lockstep::program::add_all_services() {
     add_models();
     harness::add_built_in(lockstepd_entry());
     add_adversary();

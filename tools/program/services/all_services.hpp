@@ -1,8 +1,8 @@
 #pragma once
 
-namespace lockstep::services {
+namespace lockstep::program {
 
 /// Adds each service that comes with Lockstep to this program. A second call does nothing.
 void add_all_services();
 
-}  // namespace lockstep::services
+}  // namespace lockstep::program

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 constexpr std::string_view contrast_prefix = "claim.contrast.";
@@ -91,4 +91,4 @@ std::vector<harness::CatalogueFile> claim_files() {
     return files;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

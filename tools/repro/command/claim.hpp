@@ -8,7 +8,7 @@
 #include <vector>
 
 /// The table [claim] of a scenario file. It names other runs, which `run` shows beside its own.
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
 struct Contrast {
     std::string label;
@@ -30,4 +30,4 @@ Result<Claim> claim_of(const std::string& name_or_path);
 /// Returns the files of the folder `claims`, in the order of their numbers.
 std::vector<harness::CatalogueFile> claim_files();
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -11,22 +11,22 @@
 #include <vector>
 
 /// The commands that examine single runs, and those that look things up.
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
-void add_run(CommandLine& line);
-void add_shrink(CommandLine& line);
-void add_replay(CommandLine& line);
-void add_pinpoint(CommandLine& line);
-void add_digest(CommandLine& line);
-void add_list(CommandLine& line);
-void add_show(CommandLine& line);
-void add_explain(CommandLine& line);
+void add_run(cli::CommandLine& line);
+void add_shrink(cli::CommandLine& line);
+void add_replay(cli::CommandLine& line);
+void add_pinpoint(cli::CommandLine& line);
+void add_digest(cli::CommandLine& line);
+void add_list(cli::CommandLine& line);
+void add_show(cli::CommandLine& line);
+void add_explain(cli::CommandLine& line);
 
 struct RunArguments {
     std::string scenario;
     std::uint64_t seed = 1;
     std::vector<std::string> sets;  ///< KEY=VALUE
-    Origin sets_from = {};
+    cli::Origin sets_from = {};
     bool reproduce_without_config =
         false;  ///< the command that reproduces the run needs --no-config
     bool verbose = false;
@@ -50,7 +50,7 @@ struct ShrinkArguments {
     std::string span = "2m";  ///< maximum wall time; the best result so far then counts
     std::string out;          ///< file for the repro; empty: .lockstep/repros
     std::vector<std::string> sets;
-    Origin sets_from = {};
+    cli::Origin sets_from = {};
     bool reproduce_without_config =
         false;                ///< the command that reproduces the run needs --no-config
     bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
@@ -79,7 +79,7 @@ struct PinpointArguments {
     /// File for the run as an HTML page with the chance of failure over time; "-": standard output.
     std::string html;
     std::vector<std::string> sets;
-    Origin sets_from = {};
+    cli::Origin sets_from = {};
     bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
     bool verbose = false;
 };
@@ -92,8 +92,8 @@ struct DigestArguments {
     std::string wire_codec;  ///< "on", "off"; empty: as the scenario says
     bool twice = false;
     std::vector<std::string> sets;
-    Origin scenarios_from = {};
-    Origin sets_from = {};
+    cli::Origin scenarios_from = {};
+    cli::Origin sets_from = {};
 };
 ExitCode digest(const DigestArguments& arguments);
 
@@ -124,4 +124,4 @@ std::string_view properties_page();
 /// The text of docs/concepts.md.
 std::string_view concepts_page();
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -16,12 +16,12 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 using harness::Outcome;
-using harness::Table;
-using harness::Tone;
+using text::Table;
+using text::Tone;
 
 /// Returns the violation that a user cares for most, or null. Damage comes before its cause.
 const properties::Violation* worst_violation(const Outcome& outcome) {
@@ -48,7 +48,7 @@ bool holds_with_seeds_of_a_gate(const scenario::Scenario& scenario,
             return false;
         tally.add(outcome);
     }
-    harness::Verdict verdict = doubts_of_runs(tally);
+    harness::OverallVerdict verdict = doubts_of_runs(tally);
     settle(std::span(&tally, 1), nullptr).add_to(verdict);
     return verdict.has_passed();
 }
@@ -71,7 +71,7 @@ std::vector<Table::Cell> row_of_figures(const Claim& claim, const ContrastRun& r
     options.observer = &meter;
     options.observe_io = true;
     const Outcome outcome = harness::run(run.scenario, seed, options);
-    std::vector<Table::Cell> row{{harness::printable(run.label)}};
+    std::vector<Table::Cell> row{{text::printable(run.label)}};
     for (const std::string& figure : claim.figures)
         row.push_back({contrast_figure(figure, outcome, meter.counts())});
     row.push_back(result_cell(run, outcome, options.stop));
@@ -85,16 +85,16 @@ std::vector<Table::Cell> row_with_point(const ContrastRun& run, std::uint64_t se
     const scenario::Resolved settings = harness::resolve(run.scenario, seed);
     std::string point;
     if (const properties::Violation* violation = worst_violation(outcome)) {
-        point = harness::explain(outcome, settings, *violation).harm;
+        point = explain(outcome, settings, *violation).harm;
     } else {
-        harness::StoryWriter writer(outcome, settings.plan, {.paint = {}, .is_short = true});
+        StoryWriter writer(outcome, settings.plan, {.paint = {}, .is_short = true});
         for (const harness::LoggedEvent& logged : outcome.log) writer.hear(logged);
         (void)writer.finish();
         point = writer.point();
     }
-    return {{harness::printable(run.label)},
+    return {{text::printable(run.label)},
             result_cell(run, outcome, options.stop),
-            {harness::printable(point)}};
+            {text::printable(point)}};
 }
 
 }  // namespace
@@ -147,10 +147,9 @@ std::string contrast_text(const Claim& claim, const std::vector<ContrastRun>& ru
         table.row(claim.figures.empty() ? row_with_point(run, seed, options)
                                         : row_of_figures(claim, run, seed, options));
     const std::string note =
-        claim.note.empty()
-            ? ""
-            : "  " + harness::wrapped(harness::printable(claim.note), 2, width) + "\n\n";
-    return "\n" + note + table.text(harness::paint_for(STDOUT_FILENO), "  ", width);
+        claim.note.empty() ? ""
+                           : "  " + text::wrapped(text::printable(claim.note), 2, width) + "\n\n";
+    return "\n" + note + table.text(text::paint_for(STDOUT_FILENO), "  ", width);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
 /// The runs of a claim. The first is that of its own scenario.
 struct ContrastRun {
@@ -27,4 +27,4 @@ Result<std::vector<ContrastRun>> load_contrasts(const Claim& claim,
 std::string contrast_text(const Claim& claim, const std::vector<ContrastRun>& runs,
                           std::uint64_t seed, const std::function<bool()>& stop, std::size_t width);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -10,12 +10,12 @@
 #include <array>
 #include <variant>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 using harness::Effect;
-using harness::grouped;
 using harness::Outcome;
+using text::grouped;
 
 std::string rate_text(std::uint64_t count, Duration unit, Duration measured) {
     const auto ms = [](Duration span) { return static_cast<std::uint64_t>(span.ns / million); };
@@ -25,8 +25,7 @@ std::string rate_text(std::uint64_t count, Duration unit, Duration measured) {
 std::string span_or_none(Duration span) {
     constexpr Duration tenth = milliseconds(100);
     if (span == Duration{}) return "none";
-    return harness::span_text(span < seconds(1) ? span
-                                                : tenth * ((span + tenth / 2).ns / tenth.ns));
+    return text::span_text(span < seconds(1) ? span : tenth * ((span + tenth / 2).ns / tenth.ns));
 }
 
 std::string longest_takeover(const Outcome& outcome) {
@@ -139,4 +138,4 @@ std::string contrast_figure(std::string_view name, const Outcome& outcome,
     return contrast_column(name).text(outcome, counts);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -11,7 +11,7 @@
 #include <vector>
 
 /// The figures in which the runs of a claim are compared.
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
 struct ContrastCounts {
     std::uint64_t acquires = 0;
@@ -49,4 +49,4 @@ std::string_view contrast_figure_heading(std::string_view name);
 std::string contrast_figure(std::string_view name, const harness::Outcome& outcome,
                             const ContrastCounts& counts);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

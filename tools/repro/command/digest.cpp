@@ -15,7 +15,7 @@
 #include <map>
 #include <optional>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 ExitCode unfinished() {
@@ -68,10 +68,10 @@ private:
     void name_crash(std::size_t subject, const harness::Outcome& outcome) {
         if (outcome.end != harness::End::Crashed) return;
         crashed_ = true;
-        const harness::Repeat repeat{names_of(arguments_.scenarios, scenarios_)[subject],
+        const harness::Repeat repeat{cli::names_of(arguments_.scenarios, scenarios_)[subject],
                                      arguments_.sets};
         fmt::print(stderr, "CRASHED  {} seed {}: {}\n         reproduce: {}\n",
-                   scenarios_[subject].name, outcome.seed, harness::printable(outcome.end_detail),
+                   scenarios_[subject].name, outcome.seed, text::printable(outcome.end_detail),
                    harness::repeat_command(repeat, outcome.seed));
     }
 
@@ -141,14 +141,14 @@ private:
 }  // namespace
 
 ExitCode digest(const DigestArguments& arguments) {
-    if (const auto fits = check_seeds(arguments.first_seed, arguments.seeds); !fits)
-        return bad_input(fits.error());
-    const auto loaded = load_scenarios(
+    if (const auto fits = cli::check_seeds(arguments.first_seed, arguments.seeds); !fits)
+        return cli::bad_input(fits.error());
+    const auto loaded = cli::load_scenarios(
         {arguments.scenarios, arguments.sets, arguments.scenarios_from, arguments.sets_from});
-    if (!loaded) return bad_input(loaded.error());
-    warn_of_unused(loaded.value(), arguments.sets, stderr);
+    if (!loaded) return cli::bad_input(loaded.error());
+    cli::warn_of_unused(loaded.value(), arguments.sets, stderr);
     const harness::StopSignals signals;
     return Digests(arguments, loaded.value()).print();
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -2,25 +2,25 @@
 #include "tools/cli/option_checks.hpp"
 #include "tools/repro/command/commands.hpp"
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
-void add_shrink(CommandLine& line) {
+void add_shrink(cli::CommandLine& line) {
     auto& arguments =
         line.add("shrink", "Finds the smallest scenario that fails in the same way", shrink);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
-    command->add_option("scenario", arguments.scenario, scenario_help)->required();
-    add_seed(command, arguments, "Seed that fails (default: from the repro file, or 1)");
-    add_value(command, "--property", arguments.property, "ID",
-              "Violated property to examine (default: the first)");
-    add_span(command, "--for", arguments.span, "Stops after this time (default 2m)");
-    add_file(command, "--out", arguments.out,
-             "File for the repro (default: one in .lockstep/repros)");
+    command->add_option("scenario", arguments.scenario, cli::scenario_help)->required();
+    cli::add_seed(command, arguments, "Seed that fails (default: from the repro file, or 1)");
+    cli::add_value(command, "--property", arguments.property, "ID",
+                   "Violated property to examine (default: the first)");
+    cli::add_span(command, "--for", arguments.span, "Stops after this time (default 2m)");
+    cli::add_file(command, "--out", arguments.out,
+                  "File for the repro (default: one in .lockstep/repros)");
     command->add_flag("-v,--verbose", arguments.verbose, "Prints all steps, settings and commands");
-    add_jobs(command, arguments.jobs, "Has no effect: shrinking uses one core");
-    add_sets(command, arguments.sets);
+    cli::add_jobs(command, arguments.jobs, "Has no effect: shrinking uses one core");
+    cli::add_sets(command, arguments.sets);
     command->footer(
         "Removes faults, processes and settings as long as the run still fails in the same\n"
         "way. Then explains the failure and writes a repro: a scenario that contains the\n"
@@ -32,9 +32,9 @@ void add_shrink(CommandLine& line) {
         "  lockstep shrink fencing-none --seed 7 --property FENCE-2 --for 10m --out mine.toml");
 }
 
-void add_replay(CommandLine& line) {
+void add_replay(cli::CommandLine& line) {
     auto& arguments = line.add("replay", "Runs a repro to see whether it still fails", replay);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.own_keys = {"set"};  // a repro has the settings with which it was found
     added.completions = {.files = "!*.toml"};
@@ -42,13 +42,13 @@ void add_replay(CommandLine& line) {
         ->add_option("repro", arguments.file,
                      "Repro file from `gate`, `explore`, `shrink`, `verify` or `live`")
         ->required();
-    add_file(command, "--against", arguments.against,
-             "Compares this run's events with those saved earlier by --events");
-    add_file(command, "--events", arguments.events,
-             "Writes the events as JSON lines; - for stdout");
+    cli::add_file(command, "--against", arguments.against,
+                  "Compares this run's events with those saved earlier by --events");
+    cli::add_file(command, "--events", arguments.events,
+                  "Writes the events as JSON lines; - for stdout");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints all steps of an adversary scenario");
-    add_sets(command, arguments.sets);
+    cli::add_sets(command, arguments.sets);
     command->footer(
         "Use --set to test whether another setting fixes the failure. The file stays\n"
         "unchanged. A repro from `verify` or `live` runs the commands that it contains,\n"
@@ -63,25 +63,26 @@ void add_replay(CommandLine& line) {
         "  lockstep replay mine.toml --against a.jsonl   # compare with another build");
 }
 
-void add_pinpoint(CommandLine& line) {
+void add_pinpoint(cli::CommandLine& line) {
     auto& arguments =
         line.add("pinpoint", "Finds the moment from which a run was bound to fail", pinpoint);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
     command
         ->add_option("scenario", arguments.scenario, "A repro, or the name or path of a scenario")
         ->required();
-    add_seed(command, arguments, "Seed that fails (default: from the repro file, or 1)");
-    add_value(command, "--property", arguments.property, "ID",
-              "Violated property to examine (default: the first)");
-    add_number(command, "--points", arguments.points, "Number of moments to try (default 40)");
-    add_file(command, "--html", arguments.html, "Writes the timeline and results as HTML");
-    add_number(command, "--runs", arguments.runs, "Runs to try from each moment (default 100)");
+    cli::add_seed(command, arguments, "Seed that fails (default: from the repro file, or 1)");
+    cli::add_value(command, "--property", arguments.property, "ID",
+                   "Violated property to examine (default: the first)");
+    cli::add_number(command, "--points", arguments.points, "Number of moments to try (default 40)");
+    cli::add_file(command, "--html", arguments.html, "Writes the timeline and results as HTML");
+    cli::add_number(command, "--runs", arguments.runs,
+                    "Runs to try from each moment (default 100)");
     command->add_flag("-v,--verbose", arguments.verbose, "Prints a line for each moment");
-    add_jobs(command, arguments.jobs);
-    add_sets(command, arguments.sets);
+    cli::add_jobs(command, arguments.jobs);
+    cli::add_sets(command, arguments.sets);
     command->footer(
         "Repeats the run up to a moment, and then continues with other random numbers. If\n"
         "most of these runs fail, the failure was decided before that moment. Exit codes:\n"
@@ -92,4 +93,4 @@ void add_pinpoint(CommandLine& line) {
         "  lockstep pinpoint fencing-none --seed 7 --points 20 --runs 400");
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

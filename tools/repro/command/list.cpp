@@ -26,19 +26,19 @@
 #include <unistd.h>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
-using harness::Paint;
-using harness::Table;
-using harness::Tone;
+using text::Paint;
+using text::Table;
+using text::Tone;
 using Align = Table::Align;
 
 std::string first_paragraph_of(const harness::CatalogueFile& file) {
     const std::string story = scenario::story_in(file.text);
     std::string line(story.substr(0, story.find("\n\n")));
     std::replace(line.begin(), line.end(), '\n', ' ');
-    return harness::printable(line);
+    return text::printable(line);
 }
 
 /// Returns the first sentence of the story as one line.
@@ -54,7 +54,7 @@ Result<std::string> stories_text(const std::vector<harness::CatalogueFile>& file
                                  const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (const auto& file : files) table.row({{std::string(file.name)}, {one_line(file)}});
-    return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
+    return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
 Result<std::string> scenarios_text(const Paint& paint) {
@@ -68,7 +68,7 @@ Result<std::string> scenarios_text(const Paint& paint) {
     auto text = stories_text(files, paint);
     if (!text || variants == 0) return text;
     const auto add = [&text](const std::string& words) {
-        text.value() += "  " + harness::wrapped(words, 2, harness::width_for(STDOUT_FILENO)) + "\n";
+        text.value() += "  " + text::wrapped(words, 2, text::width_for(STDOUT_FILENO)) + "\n";
     };
     text.value() += "\n";
     add(fmt::format("Of the scenarios that test raft, {} also run as NAME{}.", variants,
@@ -92,9 +92,9 @@ Result<std::string> claims_text(const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (const auto& file : claim_files())
         table.row(
-            {{fmt::format("{} run {}", harness::program_word(harness::program_name()), file.name)},
+            {{fmt::format("{} run {}", text::program_word(harness::program_name()), file.name)},
              {first_paragraph_of(file)}});
-    return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
+    return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
 Result<std::string> promises_text(const Paint& paint) {
@@ -103,7 +103,7 @@ Result<std::string> promises_text(const Paint& paint) {
         const auto codes = mapped(promise.parts, properties::code_of);
         table.row({{std::string(promise.words), Tone::Strong}, {joined(codes)}});
     }
-    return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
+    return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
 std::string keys_text(const world::ServiceFace& face) {
@@ -134,7 +134,7 @@ Result<std::string> services_text(const Paint& paint) {
                            {fmt::format("{} does not apply: {}", properties::code_of(id), why),
                             Tone::Faint}});
     }
-    return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
+    return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
 Result<std::string> faults_text(const Paint& paint) {
@@ -145,7 +145,7 @@ Result<std::string> faults_text(const Paint& paint) {
     }
     for (const scenario::FaultAlias& alias : scenario::fault_aliases)
         table.row({{std::string(alias.name)}, {std::string(alias.meaning)}});
-    return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
+    return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
 Result<std::string> properties_text(const Paint& paint) {
@@ -156,7 +156,7 @@ Result<std::string> properties_text(const Paint& paint) {
         table.note({std::string(property.promise)});
         table.note({"needs " + needs_text(property), Tone::Faint});
     }
-    return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
+    return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
 Result<std::string> marks_text(const Paint& paint) {
@@ -165,7 +165,7 @@ Result<std::string> marks_text(const Paint& paint) {
         const auto mark = static_cast<harness::Mark>(i);
         table.row({{std::string(harness::to_string(mark))}, {std::string(harness::meaning(mark))}});
     }
-    return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
+    return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
 struct ListGroup {
@@ -190,12 +190,12 @@ constexpr std::array groups{
 std::string overview_text(const Paint& paint) {
     Table others({Align::Left, Align::Left});
     for (const ListGroup& group : std::span(groups).subspan(1))
-        others.row({{fmt::format("{} list {}", harness::program_word(harness::program_name()),
-                                 group.name)},
-                    {group.about}});
+        others.row(
+            {{fmt::format("{} list {}", text::program_word(harness::program_name()), group.name)},
+             {group.about}});
     return fmt::format("{}\n{}\n{}\n{}", paint(Tone::Strong, "claims"), claims_text(paint).value(),
                        paint(Tone::Strong, "more"),
-                       others.text(paint, "  ", harness::width_for(STDOUT_FILENO)));
+                       others.text(paint, "  ", text::width_for(STDOUT_FILENO)));
 }
 
 }  // namespace
@@ -208,20 +208,20 @@ const std::vector<std::string>& list_groups() {
 ExitCode list(const ListArguments& arguments) {
     if (arguments.markdown) {
         if (arguments.group != "properties")
-            return bad_input({"--markdown works only with `list properties`", {}});
+            return cli::bad_input({"--markdown works only with `list properties`", {}});
         const auto table = properties_markdown();
-        if (!table) return bad_input(table.error());
+        if (!table) return cli::bad_input(table.error());
         fmt::print("{}", table.value());
         return ExitCode::AsExpected;
     }
-    const auto paint = harness::paint_for(STDOUT_FILENO);
+    const auto paint = text::paint_for(STDOUT_FILENO);
     const auto* group = std::ranges::find_if(
         groups, [&](const ListGroup& one) { return arguments.group == one.name; });
     const auto written =
         group == groups.end() ? Result<std::string>(overview_text(paint)) : group->text(paint);
-    if (!written) return bad_input(written.error());
+    if (!written) return cli::bad_input(written.error());
     fmt::print("{}", written.value());
     return ExitCode::AsExpected;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 using properties::PropertyId;
@@ -72,4 +72,4 @@ Result<std::string> properties_markdown() {
     return out;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

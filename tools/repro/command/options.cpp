@@ -5,12 +5,12 @@
 #include "tools/cli/option_checks.hpp"
 #include "tools/repro/command/commands.hpp"
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
 namespace {
 
-Words property_codes() {
-    Words codes;
+cli::Words property_codes() {
+    cli::Words codes;
     codes.reserve(properties::all_properties().size());
     for (const auto id : properties::all_properties()) codes.emplace_back(properties::code_of(id));
     return codes;
@@ -22,36 +22,36 @@ std::vector<std::pair<std::string, std::string>> codec_values() {
 
 }  // namespace
 
-void add_run(CommandLine& line) {
+void add_run(cli::CommandLine& line) {
     auto& arguments = line.add("run", "Runs one seed and prints its story", run);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
     added.prepare = [&line, &arguments] {
         arguments.reproduce_without_config = line.repeats_need_no_config();
     };
-    command->add_option("scenario", arguments.scenario, scenario_help)->required();
-    add_seed(command, arguments, "Random seed (default 1, or the seed of a repro file)");
-    add_sets(command, arguments.sets);
+    command->add_option("scenario", arguments.scenario, cli::scenario_help)->required();
+    cli::add_seed(command, arguments, "Random seed (default 1, or the seed of a repro file)");
+    cli::add_sets(command, arguments.sets);
     command->add_flag("--story", arguments.story, "Prints the main events of the whole run");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints every event, message, mark and property");
-    add_value(command, "--until", arguments.until, "TIME",
-              "Ends the run at this simulated time, such as 12.5s");
-    add_value(command, "--break", arguments.break_at, "WHERE",
-              "Stops gdb at `decisive`, `violation`, or a time");
-    add_span(command, "--budget", arguments.budget,
-             "Gives up after this much real time, such as 5m");
-    add_file(command, "--events", arguments.events,
-             "Writes all events as JSON lines; - for stdout");
-    add_file(command, "--history", arguments.history,
-             "Writes a history for `lockstep check`; - for stdout");
-    add_file(command, "--html", arguments.html,
-             "Writes the timeline as an HTML page; - for stdout");
-    add_file(command, "--perfetto", arguments.perfetto,
-             "Writes a trace for ui.perfetto.dev; - for stdout");
-    add_file(command, "--json", arguments.json, "Writes the verdicts as JSON; - for stdout");
+    cli::add_value(command, "--until", arguments.until, "TIME",
+                   "Ends the run at this simulated time, such as 12.5s");
+    cli::add_value(command, "--break", arguments.break_at, "WHERE",
+                   "Stops gdb at `decisive`, `violation`, or a time");
+    cli::add_span(command, "--budget", arguments.budget,
+                  "Gives up after this much real time, such as 5m");
+    cli::add_file(command, "--events", arguments.events,
+                  "Writes all events as JSON lines; - for stdout");
+    cli::add_file(command, "--history", arguments.history,
+                  "Writes a history for `lockstep check`; - for stdout");
+    cli::add_file(command, "--html", arguments.html,
+                  "Writes the timeline as an HTML page; - for stdout");
+    cli::add_file(command, "--perfetto", arguments.perfetto,
+                  "Writes a trace for ui.perfetto.dev; - for stdout");
+    cli::add_file(command, "--json", arguments.json, "Writes the verdicts as JSON; - for stdout");
     command->footer(
         "Explains the first violation, or else tells what the faults did. Then says which\n"
         "promises held. The same seed gives the same run on every machine.\n"
@@ -62,22 +62,22 @@ void add_run(CommandLine& line) {
         "  lockstep run pause-past-lease --set resource.fencing=none --html run.html");
 }
 
-void add_digest(CommandLine& line) {
+void add_digest(cli::CommandLine& line) {
     auto& arguments = line.add("digest", "Prints a digest of each run, to compare builds", digest);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}, {"scenarios", &arguments.scenarios_from}};
     added.completions = {.scenarios = true, .files = "!*.toml", .values = codec_values};
     command->add_option("scenarios", arguments.scenarios,
                         "Scenario names or .toml files (default: the catalogue)");
-    add_number(command, "--seeds", arguments.seeds, "Seeds of each scenario (default 20)");
-    add_number(command, "--first-seed", arguments.first_seed, "First seed (default 1)");
-    add_value(command, "--wire-codec", arguments.wire_codec, "on|off",
-              "Turns the serialisation of messages on or off")
+    cli::add_number(command, "--seeds", arguments.seeds, "Seeds of each scenario (default 20)");
+    cli::add_number(command, "--first-seed", arguments.first_seed, "First seed (default 1)");
+    cli::add_value(command, "--wire-codec", arguments.wire_codec, "on|off",
+                   "Turns the serialisation of messages on or off")
         ->check(CLI::IsMember({"on", "off"}).description(""));
     command->add_flag("--twice", arguments.twice,
                       "Repeats all runs in another process and compares");
-    add_sets(command, arguments.sets);
+    cli::add_sets(command, arguments.sets);
     command->footer(
         "Prints lines of `scenario seed digest`. A digest is a hash of the run.\n"
         "All builds of one commit must print the same lines. The exit code is 1 if a run\n"
@@ -88,14 +88,14 @@ void add_digest(CommandLine& line) {
         "  lockstep digest chaos --seeds 5 --twice");
 }
 
-void add_list(CommandLine& line) {
+void add_list(cli::CommandLine& line) {
     auto& arguments = line.add("list", "Lists claims to try, scenarios, faults and more", list);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.has_settings = false;
     added.completions = {.words = [] { return list_groups(); }};
-    add_value(command, "group", arguments.group, "GROUP",
-              "Group to list (default: claims and the group names)")
+    cli::add_value(command, "group", arguments.group, "GROUP",
+                   "Group to list (default: claims and the group names)")
         ->check(CLI::IsMember(list_groups()).description(""));
     command->add_flag("--markdown", arguments.markdown, "Prints the properties as a table");
     command->footer(
@@ -104,12 +104,12 @@ void add_list(CommandLine& line) {
                     "Examples:\n"
                     "  lockstep list scenarios\n"
                     "  lockstep list faults",
-                    harness::wrapped("Groups: " + joined(list_groups()), 2, 80)));
+                    text::wrapped("Groups: " + joined(list_groups()), 2, 80)));
 }
 
-void add_show(CommandLine& line) {
+void add_show(cli::CommandLine& line) {
     auto& arguments = line.add("show", "Prints a built-in scenario to copy and edit", show);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.has_settings = false;
     added.completions = {.scenarios = true};
@@ -123,10 +123,10 @@ void add_show(CommandLine& line) {
         "  lockstep run mine.toml");
 }
 
-void add_explain(CommandLine& line) {
+void add_explain(cli::CommandLine& line) {
     auto& arguments =
         line.add("explain", "Explains a property, a promise or a word of the output", explain);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     CLI::App* command = added.options;
     added.has_settings = false;
     added.completions = {.words = property_codes};
@@ -143,4 +143,4 @@ void add_explain(CommandLine& line) {
         "  lockstep explain excused");
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -16,12 +16,12 @@
 #include <string>
 #include <unistd.h>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 using harness::Outcome;
-using harness::Tone;
 using properties::PropertyId;
+using text::Tone;
 
 /// Returns the property that the user named, or else the property of the repro. Returns
 /// std::nullopt if there is neither; then the first violated property counts.
@@ -34,8 +34,9 @@ Result<std::optional<PropertyId>> property_for(const PinpointArguments& argument
     }
     const auto id = properties::property_of(arguments.property);
     if (!id)
-        return error_of(fmt::format("--property: no property is called '{}' (`{} list properties`)",
-                                    arguments.property, harness::program_name()));
+        return cli::error_of(
+            fmt::format("--property: no property is called '{}' (`{} list properties`)",
+                        arguments.property, harness::program_name()));
     return id;
 }
 
@@ -56,28 +57,32 @@ const properties::Violation* violation_of(const Outcome& outcome,
 
 std::optional<Error> out_of_bounds(const PinpointArguments& arguments) {
     if (arguments.points < 2 || arguments.points > 1'000)
-        return error_of(fmt::format("--points: found {}; expected 2 to 1000", arguments.points));
+        return cli::error_of(
+            fmt::format("--points: found {}; expected 2 to 1000", arguments.points));
     if (arguments.runs < 1 || arguments.runs > 1'000'000)
-        return error_of(fmt::format("--runs: found {}; expected 1 to 1000000", arguments.runs));
+        return cli::error_of(
+            fmt::format("--runs: found {}; expected 1 to 1000000", arguments.runs));
     return std::nullopt;
 }
 
 }  // namespace
 
 ExitCode pinpoint(const PinpointArguments& arguments) {
-    if (const auto error = out_of_bounds(arguments)) return bad_input(*error);
+    if (const auto error = out_of_bounds(arguments)) return cli::bad_input(*error);
     const std::vector<std::string> names{arguments.scenario};
     const auto loaded =
-        load_scenario(arguments.scenario, {names, arguments.sets, {}, arguments.sets_from});
-    if (!loaded) return bad_input(loaded.error());
+        cli::load_scenario(arguments.scenario, {names, arguments.sets, {}, arguments.sets_from});
+    if (!loaded) return cli::bad_input(loaded.error());
     scenario::Scenario scenario = loaded.value();
     const auto property = property_for(arguments, scenario);
-    if (!property) return bad_input(property.error());
-    const std::uint64_t seed = seed_for(scenario, arguments.seed.value_or(1), arguments.seed_given);
+    if (!property) return cli::bad_input(property.error());
+    const std::uint64_t seed =
+        cli::seed_for(scenario, arguments.seed.value_or(1), arguments.seed_given);
 
-    OutputFile html("--html", arguments.html);
-    if (const auto error = html.check()) return bad_input(*error);
-    warn_of_unused({&scenario, 1}, arguments.sets, html.is_standard_output() ? stderr : stdout);
+    cli::OutputFile html("--html", arguments.html);
+    if (const auto error = html.check()) return cli::bad_input(*error);
+    cli::warn_of_unused({&scenario, 1}, arguments.sets,
+                        html.is_standard_output() ? stderr : stdout);
     const harness::StopSignals signals;
     if (auto control = harness::failing_control(scenario, seed))
         scenario = std::move(control->scenario);
@@ -87,48 +92,48 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     options.stop = harness::StopSignals::caught;
     if (const Outcome tried = harness::run_isolated(scenario, seed, options);
         harness::is_fatal(tried.end_detail))
-        return bad_input(error_of(fmt::format(
+        return cli::bad_input(cli::error_of(fmt::format(
             "seed {} crashed: {}; expected a violation. `{} shrink` finds the time of the crash",
             seed, tried.end_detail, harness::program_name())));
     const Outcome outcome = harness::run(scenario, seed, options);
     if (outcome.end == harness::End::OutOfTime) return ExitCode::Undecided;
     const properties::Violation* violation = violation_of(outcome, property.value());
     if (violation == nullptr)
-        return bad_input(error_of(
+        return cli::bad_input(cli::error_of(
             fmt::format("{} with seed {} does not violate {}, so there is nothing to pinpoint; try "
                         "another --seed",
                         arguments.scenario, seed,
                         property.value() ? std::string(properties::code_of(*property.value()))
                                          : "any property")));
 
-    harness::PinpointPlan plan;
+    PinpointPlan plan;
     plan.points = arguments.points;
     plan.runs = arguments.runs;
-    plan.jobs = jobs_of(arguments.jobs);
-    const auto paint = harness::paint_for(STDOUT_FILENO);
-    const auto width = harness::width_for(STDOUT_FILENO);
+    plan.jobs = cli::jobs_of(arguments.jobs);
+    const auto paint = text::paint_for(STDOUT_FILENO);
+    const auto width = text::width_for(STDOUT_FILENO);
     const auto& described = properties::describe(violation->id);
     if (!html.is_standard_output())
         fmt::print("{}  seed {}\n{} {} violated at {}: {}\n\n", paint(Tone::Strong, scenario.name),
-                   seed, described.code, described.name, harness::seconds_text(violation->at.ns),
-                   harness::printable(violation->evidence));
-    Progress progress("pinpoint");
+                   seed, described.code, described.name, text::seconds_text(violation->at.ns),
+                   text::printable(violation->evidence));
+    cli::Progress progress("pinpoint");
     const auto found =
-        harness::pinpoint(scenario, outcome, *violation, plan,
-                          [&](const harness::ExploreProgress& p) { progress.show(p); });
+        repro::pinpoint(scenario, outcome, *violation, plan,
+                        [&](const harness::ExploreProgress& p) { progress.show(p); });
     progress.finish();
     if (html) {
         const harness::Repeat repeat{arguments.scenario, arguments.sets};
-        html.write(harness::timeline_html(outcome, harness::resolve(scenario, seed),
-                                          {scenario.name, harness::repeat_command(repeat, seed),
-                                           found.explanation, found.chances}));
-        if (const std::string why = html.close(); !why.empty()) return bad_input(error_of(why));
+        html.write(timeline_html(outcome, harness::resolve(scenario, seed),
+                                 {scenario.name, harness::repeat_command(repeat, seed),
+                                  found.explanation, found.chances}));
+        if (const std::string why = html.close(); !why.empty())
+            return cli::bad_input(cli::error_of(why));
     }
     if (!html.is_standard_output())
-        fmt::print("{}",
-                   (arguments.verbose ? harness::pinpoint_text : harness::short_pinpoint_text)(
-                       found, outcome.process_names, paint, width));
+        fmt::print("{}", (arguments.verbose ? pinpoint_text : short_pinpoint_text)(
+                             found, outcome.process_names, paint, width));
     return found.interrupted ? ExitCode::Undecided : ExitCode::AsExpected;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -48,13 +48,13 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 using harness::End;
 using harness::Outcome;
 using harness::Status;
-using harness::Tone;
+using text::Tone;
 
 constexpr std::size_t claim_columns = 100;
 
@@ -65,8 +65,7 @@ std::string first_paragraph(std::string_view story, std::size_t width) {
     std::string_view rest = story.substr(0, end);
     while (!rest.empty()) {
         const auto cut = rest.find('\n');
-        out += fmt::format("  {}\n",
-                           harness::wrapped(harness::printable(rest.substr(0, cut)), 2, width));
+        out += fmt::format("  {}\n", text::wrapped(text::printable(rest.substr(0, cut)), 2, width));
         if (cut == std::string_view::npos) break;
         rest.remove_prefix(cut + 1);
     }
@@ -102,16 +101,16 @@ std::string doubt_about(const harness::SupervisedCrash& crash,
 }
 
 std::string last_steps_text(const Outcome& outcome, const scenario::Resolved& settings,
-                            const std::vector<std::string>& callers, const harness::Paint& paint) {
+                            const std::vector<std::string>& callers, const text::Paint& paint) {
     if (outcome.end != End::Crashed && outcome.end != End::Stuck) return "";
-    const harness::Explanation steps = harness::last_steps(outcome, settings);
+    const Explanation steps = last_steps(outcome, settings);
     std::string text;
     if (!steps.story.empty())
-        text = harness::explanation_text(steps, outcome.process_names, paint,
-                                         harness::width_for(STDOUT_FILENO));
+        text =
+            explanation_text(steps, outcome.process_names, paint, text::width_for(STDOUT_FILENO));
     if (!callers.empty())
         text += fmt::format("The function that crashed was called from {}.\n",
-                            harness::printable(joined(callers)));
+                            text::printable(joined(callers)));
     return text.empty() ? "" : text + "\n";
 }
 
@@ -132,10 +131,10 @@ std::string excused_promise(const Outcome& outcome) {
     return text;
 }
 
-std::string last_line(const harness::Verdict& verdict, const harness::Demands& demands,
+std::string last_line(const harness::OverallVerdict& verdict, const harness::Demands& demands,
                       const Outcome& outcome, const std::string& difference,
-                      const harness::Printing& how) {
-    const harness::Paint& paint = how.paint;
+                      const text::Printing& how) {
+    const text::Paint& paint = how.paint;
     const ExitCode code = exit_code(verdict);
     if (!difference.empty())
         return paint(Tone::Bad,
@@ -150,7 +149,7 @@ std::string last_line(const harness::Verdict& verdict, const harness::Demands& d
     const auto intended = harness::judge(demands, outcome).as_intended;
     if (const std::string excused = excused_promise(outcome);
         code == ExitCode::AsExpected && !excused.empty())
-        return harness::wrapped(
+        return text::wrapped(
             (intended.empty() ? "PASSED, but "
                               : harness::reproduced_text(intended, outcome) + "; ") +
                 excused,
@@ -159,7 +158,7 @@ std::string last_line(const harness::Verdict& verdict, const harness::Demands& d
         intended.empty())
         return paint(Tone::Warn, "PASSED as expected, but see the warning");
     if (code == ExitCode::AsExpected)
-        return harness::wrapped(
+        return text::wrapped(
             intended.empty() ? "PASSED, as expected" : harness::reproduced_text(intended, outcome),
             2, how.width, paint, Tone::Good);
     if (code == ExitCode::Inconclusive)
@@ -172,7 +171,7 @@ std::string last_line(const harness::Verdict& verdict, const harness::Demands& d
 /// signal came.
 Result<std::function<bool()>> stop_when(const std::string& budget_text) {
     if (budget_text.empty()) return std::function<bool()>(harness::StopSignals::caught);
-    const auto budget = parse_wall_time("--budget", budget_text);
+    const auto budget = cli::parse_wall_time("--budget", budget_text);
     if (!budget) return budget.error();
     const auto end = std::chrono::steady_clock::now() + budget.value();
     return std::function<bool()>([end] {
@@ -184,7 +183,7 @@ Result<std::function<bool()>> stop_when(const std::string& budget_text) {
 Result<std::optional<sim::SimTime>> until_of(const std::string& text) {
     if (text.empty()) return std::optional<sim::SimTime>();
     const bool bare = text.find_first_not_of("0123456789.") == std::string::npos;
-    const auto span = parse_span("--until", bare ? text + "s" : text);
+    const auto span = cli::parse_span("--until", bare ? text + "s" : text);
     if (!span) return span.error();
     return std::optional(sim::SimTime{*span.value()});
 }
@@ -205,33 +204,31 @@ const properties::Violation* first_violation(const Outcome& outcome) {
 const properties::Violation* violation_to_explain(const scenario::Scenario& scenario,
                                                   const Outcome& outcome) {
     if (scenario.repro)
-        if (const auto named = harness::parse_fingerprint(scenario.repro->fingerprint))
-            if (harness::violated_at(outcome, *named)) return violation_of(outcome, *named);
+        if (const auto named = parse_fingerprint(scenario.repro->fingerprint))
+            if (violated_at(outcome, *named)) return violation_of(outcome, *named);
     return first_violation(outcome);
 }
 
 /// An eviction, or another client's release, ends a lease early by design. What a reader must see
 /// then is the harm: two holders.
-harness::Explanation explain_harm(const scenario::Scenario& scenario, const Outcome& logged,
-                                  const properties::Violation& first,
-                                  const std::function<bool()>& stop) {
+Explanation explain_harm(const scenario::Scenario& scenario, const Outcome& logged,
+                         const properties::Violation& first, const std::function<bool()>& stop) {
     using enum properties::PropertyId;
     const properties::Violation* shown = &first;
     if (first.id == Lock3 && !scenario.repro) {
-        const harness::Chronicle log(logged);
+        const Chronicle log(logged);
         const auto beliefs = std::ranges::find(logged.reports, Belief1, &properties::Report::id);
         if ((kinds::lock3_ended_early.describes(first) ||
              !log.eviction(log.of_ordinal(first.ordinal)).empty()) &&
             beliefs != logged.reports.end() && beliefs->first)
             shown = &*beliefs->first;
     }
-    return harness::explain_with_faults(scenario, logged, *shown, stop);
+    return explain_with_faults(scenario, logged, *shown, stop);
 }
 
 /// Returns the cause of the first violation, or std::nullopt if the run has none.
-std::optional<harness::Explanation> why_violated(const scenario::Scenario& scenario,
-                                                 const Outcome& outcome,
-                                                 const harness::RunOptions& options) {
+std::optional<Explanation> why_violated(const scenario::Scenario& scenario, const Outcome& outcome,
+                                        const harness::RunOptions& options) {
     const properties::Violation* violation = violation_to_explain(scenario, outcome);
     if (violation == nullptr || harness::StopSignals::caught()) return std::nullopt;
     const auto settings = harness::resolve(scenario, outcome.seed);
@@ -247,19 +244,19 @@ std::optional<harness::Explanation> why_violated(const scenario::Scenario& scena
     return explain_harm(scenario, full, *violation, options.stop);
 }
 
-std::string why_text(const std::optional<harness::Explanation>& why, const Outcome& outcome,
-                     const harness::Printing& how) {
-    const harness::Paint& paint = how.paint;
+std::string why_text(const std::optional<Explanation>& why, const Outcome& outcome,
+                     const text::Printing& how) {
+    const text::Paint& paint = how.paint;
     if (const auto* violation = first_violation(outcome);
         !why && violation != nullptr && violation->ordinal > events_explained)
         return fmt::format(
             "The cause is not searched after more than {} events. `{} shrink` looks for a shorter "
             "run that fails.\n\n",
-            harness::grouped(events_explained), harness::program_name());
+            text::grouped(events_explained), harness::program_name());
     if (!why) return "";
     return fmt::format(
         "{}\n{}\n", paint(Tone::Strong, fmt::format("why {}", properties::code_of(why->property))),
-        harness::explanation_text(*why, outcome.process_names, paint, how.width));
+        explanation_text(*why, outcome.process_names, paint, how.width));
 }
 
 /// Returns a line for each failure that known.toml could name. Finding the fault class takes
@@ -267,14 +264,14 @@ std::string why_text(const std::optional<harness::Explanation>& why, const Outco
 std::string fingerprint_lines(const scenario::Scenario& scenario, const Outcome& outcome,
                               const harness::Demands& demands, const harness::RunOptions& options,
                               bool finds_causes) {
-    std::vector<harness::Fingerprint> found = harness::fingerprints(outcome);
+    std::vector<Fingerprint> found = repro::fingerprints(outcome);
     // The verdict has the fingerprint of a crash already.
     std::erase_if(found, [&](const auto& one) {
         return one.property ? demands.expects(*one.property) : outcome.end == End::Crashed;
     });
     const auto lines = [&found] {
         std::string out;
-        for (const harness::Fingerprint& one : found)
+        for (const Fingerprint& one : found)
             out += fmt::format("  {:11} {}\n", out.empty() ? "fingerprint" : "", to_string(one));
         return out;
     };
@@ -283,7 +280,7 @@ std::string fingerprint_lines(const scenario::Scenario& scenario, const Outcome&
     const auto with_causes = [&] {
         harness::RunOptions limits;
         limits.until = options.until;
-        harness::add_causes(found, scenario, outcome.seed, limits);
+        add_causes(found, scenario, outcome.seed, limits);
         return lines();
     };
     return harness::from_child(with_causes, options.stop).value_or(lines());
@@ -296,27 +293,27 @@ std::string next_step(const scenario::Scenario& scenario, const Outcome& outcome
     std::string command = harness::repeat_command(repeat, outcome.seed);
     const bool failed = code == ExitCode::Violated || first_violation(outcome) != nullptr;
     if (failed && scenario.repro) {
-        const harness::Narrator& narrator = harness::narrator_of(scenario.service);
+        const Narrator& narrator = narrator_of(scenario.service);
         return fmt::format("  {:11}{} {}\n", narrator.view_label, command, narrator.view_option);
     }
-    const std::size_t verb = harness::program_word(harness::program_name()).size() + 1;
+    const std::size_t verb = text::program_word(harness::program_name()).size() + 1;
     command.replace(verb, std::string_view("run").size(), failed ? "shrink" : "explore");
     if (failed) return fmt::format("  shrink     {}\n", command);
     const std::string seed = fmt::format(" --seed {}", outcome.seed);
     return fmt::format("  more runs  {}\n", command.erase(command.find(seed), seed.size()));
 }
 
-std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
-                                                   const scenario::Resolved& resolved) {
+std::optional<Explanation> steps_to_crash(const Outcome& outcome,
+                                          const scenario::Resolved& resolved) {
     if (outcome.end != End::Crashed || outcome.log.empty()) return std::nullopt;
-    return harness::last_steps(outcome, resolved);
+    return last_steps(outcome, resolved);
 }
 
 std::optional<std::size_t> decisive_position(const scenario::Scenario& scenario,
                                              const Outcome& logged) {
     auto why = why_violated(scenario, logged, {.keep_log = true, .keep_messages = true});
     if (!why) why = steps_to_crash(logged, harness::resolve(scenario, logged.seed));
-    for (const harness::ExplainedStep& step : why.value_or(harness::Explanation()).story)
+    for (const ExplainedStep& step : why.value_or(Explanation()).story)
         if (step.decisive) return step.position;
     return std::nullopt;
 }
@@ -324,7 +321,7 @@ std::optional<std::size_t> decisive_position(const scenario::Scenario& scenario,
 /// Returns the warnings about the run, formatted for printing. Also corrects `outcome.faults`: a
 /// fault that had no effect no longer counts as started.
 std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& repeat,
-                     const harness::Printing& how, const std::function<bool()>& stop,
+                     const text::Printing& how, const std::function<bool()>& stop,
                      Outcome& outcome) {
     const harness::Origin origin = origin_of(scenario, repeat, /*is_named=*/true);
     if (outcome.end != End::Finished || origin != harness::Origin::User) return "";
@@ -344,7 +341,7 @@ std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& 
     std::string out;
     for (const std::string& warning : author_warnings(scenario, tally, /*has_settled=*/false))
         out += fmt::format("  {}    {}\n", how.paint(Tone::Warn, "warning"),
-                           harness::wrapped(warning, 13, how.width));
+                           text::wrapped(warning, 13, how.width));
     return out;
 }
 
@@ -366,14 +363,13 @@ harness::RunOptions add_messages(const scenario::Scenario& scenario, Outcome& ou
 
 void write_timelines(const std::string& title, const std::string& command, const Outcome& outcome,
                      const scenario::Resolved& resolved,
-                     const std::optional<harness::Explanation>& explanation, Exports& exports) {
-    if (OutputFile& html = exports[Export::Html])
-        html.write(harness::timeline_html(
+                     const std::optional<Explanation>& explanation, Exports& exports) {
+    if (cli::OutputFile& html = exports[Export::Html])
+        html.write(timeline_html(
             outcome, resolved,
             {title, command, explanation ? explanation : steps_to_crash(outcome, resolved), {}}));
-    if (OutputFile& perfetto = exports[Export::Perfetto])
-        harness::perfetto_json(outcome, resolved,
-                               [&](std::string_view text) { perfetto.write(text); });
+    if (cli::OutputFile& perfetto = exports[Export::Perfetto])
+        perfetto_json(outcome, resolved, [&](std::string_view text) { perfetto.write(text); });
 }
 
 }  // namespace
@@ -381,57 +377,57 @@ void write_timelines(const std::string& title, const std::string& command, const
 ExitCode run(const RunArguments& given) {
     RunArguments arguments = given;
     const std::vector<std::string> names{arguments.scenario};
-    const Selection selection{names, arguments.sets, {}, arguments.sets_from};
-    const auto loaded = load_scenario(arguments.scenario, selection);
-    if (!loaded) return bad_input(loaded.error());
-    arguments.seed = seed_for(loaded.value(), given.seed, given.seed_given);
+    const cli::Selection selection{names, arguments.sets, {}, arguments.sets_from};
+    const auto loaded = cli::load_scenario(arguments.scenario, selection);
+    if (!loaded) return cli::bad_input(loaded.error());
+    arguments.seed = cli::seed_for(loaded.value(), given.seed, given.seed_given);
     const auto stop = stop_when(arguments.budget);
-    if (!stop) return bad_input(stop.error());
+    if (!stop) return cli::bad_input(stop.error());
     const auto control = harness::failing_control(loaded.value(), arguments.seed, stop.value());
     const scenario::Scenario& scenario = control ? control->scenario : loaded.value();
     const auto demanded = harness::demands_of(scenario, arguments.seed);
-    if (!demanded) return bad_input(demanded.error());
+    if (!demanded) return cli::bad_input(demanded.error());
     const harness::Demands& demands = demanded.value();
     const auto claim = claim_of(arguments.scenario);
-    if (!claim) return bad_input(claim.error());
+    if (!claim) return cli::bad_input(claim.error());
     // The labels of a claim are true only for its own settings.
     const bool is_as_written = arguments.sets.empty() && arguments.until.empty();
     const auto contrasts =
         load_contrasts(is_as_written ? claim.value() : Claim(), arguments.scenario);
-    if (!contrasts) return bad_input(contrasts.error());
+    if (!contrasts) return cli::bad_input(contrasts.error());
     if (!arguments.break_at.empty())
         if (const auto wrong =
                 harness::stop_in_debugger(scenario, arguments.seed, arguments.break_at, {},
                                           std::bind_front(decisive_position, std::cref(scenario))))
-            return bad_input({"--break: " + *wrong, {}});
+            return cli::bad_input({"--break: " + *wrong, {}});
     harness::RunOptions options;
     const harness::StopSignals signals;
     options.stop = stop.value();
     const auto until = until_of(arguments.until);
-    if (!until) return bad_input(until.error());
+    if (!until) return cli::bad_input(until.error());
     options.until = until.value();
     auto opened = Exports::open(arguments);
-    if (!opened) return bad_input(opened.error());
+    if (!opened) return cli::bad_input(opened.error());
     Exports exports = std::move(opened).value();
     const bool quiet = exports.take_standard_output();
-    harness::Printing how = harness::printing_for(STDOUT_FILENO, arguments.verbose);
-    const harness::Paint& paint = how.paint;
+    text::Printing how = text::printing_for(STDOUT_FILENO, arguments.verbose);
+    const text::Paint& paint = how.paint;
     // The output of a claim is often pasted into a document.
     const bool is_claim = !contrasts.value().empty();
     if (is_claim && how.width == 0) how.width = claim_columns;
 
-    warn_of_unused({&loaded.value(), 1}, arguments.sets, quiet ? stderr : stdout);
+    cli::warn_of_unused({&loaded.value(), 1}, arguments.sets, quiet ? stderr : stdout);
     if (!quiet)
         fmt::print("{}  seed {}{}\n{}", paint(Tone::Strong, scenario.name), arguments.seed,
                    arguments.verbose ? fmt::format(", plan epoch {}", scenario::plan_epoch) : "",
                    paint(Tone::Faint, first_paragraph(scenario.story, is_claim ? how.width : 0)));
     if (control)
         fmt::print(quiet ? stderr : stdout, "  note       {}\n",
-                   harness::wrapped(control_text(*control), 13, how.width));
+                   text::wrapped(control_text(*control), 13, how.width));
     options.keep_log = true;
     options.keep_messages = arguments.verbose || exports[Export::Perfetto];
     options.checkpoints = true;
-    harness::StoryOptions story;
+    StoryOptions story;
     story.verbose = arguments.verbose;
     story.is_short = !arguments.verbose && !arguments.story;
     story.paint = paint;
@@ -451,7 +447,7 @@ ExitCode run(const RunArguments& given) {
     auto told =
         crash ? Result<ToldRun>(tell_until_crash(scenario, crash->outcome, options, story, need))
               : run_with_story(scenario, arguments.seed, options, story, need);
-    if (!told) return bad_input(told.error());
+    if (!told) return cli::bad_input(told.error());
     Outcome& outcome = told.value().outcome;
     if (exports[Export::Html] && !options.keep_messages && outcome.end != End::OutOfTime)
         options = add_messages(scenario, outcome, options);
@@ -459,7 +455,7 @@ ExitCode run(const RunArguments& given) {
         outcome.end_detail +=
             harness::StopSignals::caught() ? ", by a signal" : ", when the budget was used up";
     // Make all further runs before any output. Each of them may crash.
-    std::optional<harness::Explanation> why;
+    std::optional<Explanation> why;
     if ((!quiet || exports[Export::Html]) &&
         (!crash || (options.keep_messages && !outcome.log.empty())))
         why = why_violated(scenario, outcome, options);
@@ -469,8 +465,8 @@ ExitCode run(const RunArguments& given) {
                                                      arguments.seed, options.stop, how.width);
     // A crash that a fresh process does not repeat is no failure of this seed.
     const std::string stray = crash ? doubt_about(*crash, options.until) : "";
-    harness::Verdict verdict =
-        stray.empty() ? harness::verdict_of(outcome, demands) : harness::Verdict();
+    harness::OverallVerdict verdict =
+        stray.empty() ? harness::verdict_of(outcome, demands) : harness::OverallVerdict();
     const std::string difference = crash || verdict.status() == Status::Undecided
                                        ? stray
                                        : difference_without_log(scenario, outcome, options.until);
@@ -483,15 +479,15 @@ ExitCode run(const RunArguments& given) {
     const harness::Repeat repeat{arguments.scenario, arguments.sets,
                                  arguments.reproduce_without_config, arguments.until};
     const auto resolved = harness::resolve(scenario, arguments.seed);
-    if (OutputFile& events = exports[Export::Events])
+    if (cli::OutputFile& events = exports[Export::Events])
         harness::event_lines(outcome, resolved.plan, [&](std::string_view line) {
             events.write(line);
             events.write("\n");
         });
-    if (OutputFile& json = exports[Export::Json])
+    if (cli::OutputFile& json = exports[Export::Json])
         json.write(harness::outcome_json(outcome, demands, repeat,
-                                         {version_number(), harness::build_id()}));
-    if (OutputFile& history = exports[Export::History])
+                                         {cli::version_number(), harness::build_id()}));
+    if (cli::OutputFile& history = exports[Export::History])
         history.write(history::history_of(outcome, resolved));
     write_timelines(scenario.name, harness::repeat_command(repeat, arguments.seed), outcome,
                     resolved, why, exports);
@@ -529,9 +525,9 @@ ExitCode run(const RunArguments& given) {
             last_line(verdict, demands, outcome, difference, how));
     }
     if (!quiet && whole && !arguments.html.empty())
-        fmt::print("  timeline   {}\n", harness::printable(arguments.html));
+        fmt::print("  timeline   {}\n", text::printable(arguments.html));
     fmt::print("{}", contrast);
     return exit_code(verdict);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
 Result<Exports> Exports::open(const RunArguments& arguments) {
     Exports exports;
@@ -12,21 +12,21 @@ Result<Exports> Exports::open(const RunArguments& arguments) {
     exports[Export::History] = {"--history", arguments.history};
     exports[Export::Html] = {"--html", arguments.html};
     exports[Export::Perfetto] = {"--perfetto", arguments.perfetto};
-    std::vector<const OutputFile*> all;
-    for (const OutputFile& file : exports.files_) all.push_back(&file);
-    if (auto error = check_outputs(all)) return *error;
+    std::vector<const cli::OutputFile*> all;
+    for (const cli::OutputFile& file : exports.files_) all.push_back(&file);
+    if (auto error = cli::check_outputs(all)) return *error;
     return exports;
 }
 
 bool Exports::take_standard_output() const {
     return std::any_of(files_.begin(), files_.end(),
-                       [](const OutputFile& file) { return file.is_standard_output(); });
+                       [](const cli::OutputFile& file) { return file.is_standard_output(); });
 }
 
 bool Exports::close() {
-    std::vector<OutputFile*> all;
-    for (OutputFile& file : files_) all.push_back(&file);
-    return close_outputs(all);
+    std::vector<cli::OutputFile*> all;
+    for (cli::OutputFile& file : files_) all.push_back(&file);
+    return cli::close_outputs(all);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

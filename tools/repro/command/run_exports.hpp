@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
 enum class Export : std::uint8_t { Events, Json, History, Html, Perfetto };
 inline constexpr std::size_t export_count = 5;
@@ -19,13 +19,13 @@ public:
     /// Returns the error of check_outputs().
     static Result<Exports> open(const RunArguments& arguments);
 
-    OutputFile& operator[](Export what) { return files_[static_cast<std::size_t>(what)]; }
+    cli::OutputFile& operator[](Export what) { return files_[static_cast<std::size_t>(what)]; }
     bool take_standard_output() const;
     /// Closes the files. Prints an error and returns false if one of them is incomplete.
     bool close();
 
 private:
-    std::array<OutputFile, export_count> files_;
+    std::array<cli::OutputFile, export_count> files_;
 };
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 struct EventCounter final : world::Observer {
@@ -32,9 +32,9 @@ struct EventCounter final : world::Observer {
 
 /// `known` is an earlier outcome of the same seed, with the names and violations for the story.
 ToldRun tell_while_running(const scenario::Scenario& scenario, const harness::Outcome& known,
-                           harness::RunOptions options, const harness::StoryOptions& story) {
+                           harness::RunOptions options, const StoryOptions& story) {
     const scenario::Resolved settings = harness::resolve(scenario, known.seed);
-    harness::StoryWriter writer(known, settings.plan, story);
+    StoryWriter writer(known, settings.plan, story);
     options.keep_log = false;
     options.observer = &writer;
     harness::Outcome outcome = harness::run(scenario, known.seed, options);
@@ -42,7 +42,7 @@ ToldRun tell_while_running(const scenario::Scenario& scenario, const harness::Ou
 }
 
 ToldRun tell_long_run(const scenario::Scenario& scenario, const harness::Outcome& beginning,
-                      const harness::RunOptions& options, const harness::StoryOptions& story) {
+                      const harness::RunOptions& options, const StoryOptions& story) {
     ToldRun told = tell_while_running(scenario, beginning, options, story);
     if (std::ranges::none_of(told.outcome.reports,
                              [](const auto& report) { return report.first.has_value(); }))
@@ -56,8 +56,8 @@ ToldRun tell_long_run(const scenario::Scenario& scenario, const harness::Outcome
 }  // namespace
 
 Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t seed,
-                               const harness::RunOptions& options,
-                               const harness::StoryOptions& story, LogNeed need) {
+                               const harness::RunOptions& options, const StoryOptions& story,
+                               LogNeed need) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);
     const Duration length =
         std::min(settings.faults_for + settings.quiet,
@@ -75,14 +75,14 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
     };
     harness::Outcome outcome = harness::run(scenario, seed, logged);
     if (!too_long) {
-        std::string text = harness::tell_story(outcome, settings.plan, story);
+        std::string text = tell_story(outcome, settings.plan, story);
         return ToldRun{std::move(outcome), std::move(text)};
     }
     if (need != LogNeed::None)
         return Error{
             fmt::format("this run would have more than {} {}, which is the limit for "
                         "{}; leave these options out, or add --until {}s",
-                        harness::grouped(most),
+                        text::grouped(most),
                         options.keep_messages ? "events and messages" : "events",
                         is_dear ? "--verbose, --html and --perfetto" : "--events and --history",
                         counter.seconds_for(most / 2)),
@@ -92,12 +92,12 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
 }
 
 ToldRun tell_until_crash(const scenario::Scenario& scenario, const harness::Outcome& crash,
-                         const harness::RunOptions& options, const harness::StoryOptions& story,
+                         const harness::RunOptions& options, const StoryOptions& story,
                          LogNeed need) {
     const scenario::Resolved settings = harness::resolve(scenario, crash.seed);
     if (crash.events <= events_logged || need != LogNeed::None) {
         harness::Outcome outcome = harness::with_crash_log(scenario, crash, options);
-        std::string text = harness::tell_story(outcome, settings.plan, story);
+        std::string text = tell_story(outcome, settings.plan, story);
         return {std::move(outcome), std::move(text)};
     }
     // The log would be too long. So this process repeats the run up to the last instant, if a child
@@ -116,4 +116,4 @@ ToldRun tell_until_crash(const scenario::Scenario& scenario, const harness::Outc
     return told;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

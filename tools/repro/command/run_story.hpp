@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
 /// A longer run keeps no log, unless an export needs it.
 inline constexpr std::uint64_t events_logged = 250'000;
@@ -29,12 +29,12 @@ struct ToldRun {
 /// Runs the seed and tells its story. Returns an error if the caller needs the whole log, and the
 /// beginning of the run shows that the log would be too long.
 Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t seed,
-                               const harness::RunOptions& options,
-                               const harness::StoryOptions& story, LogNeed need);
+                               const harness::RunOptions& options, const StoryOptions& story,
+                               LogNeed need);
 
 /// The same for a run that has ended its process. The story ends at the crash.
 ToldRun tell_until_crash(const scenario::Scenario& scenario, const harness::Outcome& crash,
-                         const harness::RunOptions& options, const harness::StoryOptions& story,
+                         const harness::RunOptions& options, const StoryOptions& story,
                          LogNeed need);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

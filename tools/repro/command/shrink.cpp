@@ -21,7 +21,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 namespace fs = std::filesystem;
@@ -42,18 +42,18 @@ Result<std::optional<PropertyId>> property_of(const std::string& code) {
 
 Result<std::chrono::milliseconds> time_for(const ShrinkArguments& arguments) {
     if (arguments.span.empty()) return std::chrono::milliseconds(0);
-    return parse_wall_time("--for", arguments.span);
+    return cli::parse_wall_time("--for", arguments.span);
 }
 
 /// Without a property, prefers the failure that a repro was written for.
-std::optional<harness::Fingerprint> failure_to_shrink(const scenario::Scenario& scenario,
-                                                      const harness::Outcome& outcome,
-                                                      std::optional<PropertyId> property) {
+std::optional<Fingerprint> failure_to_shrink(const scenario::Scenario& scenario,
+                                             const harness::Outcome& outcome,
+                                             std::optional<PropertyId> property) {
     if (!property && scenario.repro)
-        if (const auto named = harness::parse_fingerprint(scenario.repro->fingerprint))
-            if (auto own = harness::failure_in(outcome, named->property)) return own;
-    if (auto failure = harness::failure_in(outcome, property)) return failure;
-    for (const harness::Fingerprint& doubtful : harness::doubtful_fingerprints(outcome))
+        if (const auto named = parse_fingerprint(scenario.repro->fingerprint))
+            if (auto own = failure_in(outcome, named->property)) return own;
+    if (auto failure = failure_in(outcome, property)) return failure;
+    for (const Fingerprint& doubtful : doubtful_fingerprints(outcome))
         if (!property || doubtful.property == property) return doubtful;
     return std::nullopt;
 }
@@ -67,21 +67,21 @@ std::pair<std::string, std::string> place_of(const ShrinkArguments& arguments) {
 }  // namespace
 
 ExitCode shrink(const ShrinkArguments& arguments) {
-    const auto loaded = load_scenario(
+    const auto loaded = cli::load_scenario(
         arguments.scenario, {{arguments.scenario}, arguments.sets, {}, arguments.sets_from});
-    if (!loaded) return bad_input(loaded.error());
-    const std::uint64_t seed = seed_for(loaded.value(), arguments.seed, arguments.seed_given);
+    if (!loaded) return cli::bad_input(loaded.error());
+    const std::uint64_t seed = cli::seed_for(loaded.value(), arguments.seed, arguments.seed_given);
     const auto property = property_of(arguments.property);
-    if (!property) return bad_input(property.error());
+    if (!property) return cli::bad_input(property.error());
     const auto span = time_for(arguments);
-    if (!span) return bad_input(span.error());
+    if (!span) return cli::bad_input(span.error());
     if (std::error_code code; fs::exists(arguments.out, code))
-        return bad_input(
+        return cli::bad_input(
             {"--out: this file already exists; remove it, or name another", arguments.out});
     auto [directory, name] = place_of(arguments);
-    if (const auto error = harness::check_repro_place(directory, name)) return bad_input(*error);
+    if (const auto error = check_repro_place(directory, name)) return cli::bad_input(*error);
 
-    warn_of_unused({&loaded.value(), 1}, arguments.sets);
+    cli::warn_of_unused({&loaded.value(), 1}, arguments.sets);
     const harness::StopSignals signals;
     harness::RunOptions bare;
     const auto hangs_at = std::chrono::steady_clock::now() + span.value() + first_run_grace;
@@ -102,50 +102,50 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     }
     auto why = failure_to_shrink(scenario, outcome, property.value());
     if (!why)
-        return bad_input(Error{
+        return cli::bad_input(Error{
             fmt::format("{} with seed {} does not {}; `{} explore {}` looks for a seed that does",
-                        harness::printable(arguments.scenario), seed,
+                        text::printable(arguments.scenario), seed,
                         arguments.property.empty() ? "fail" : "violate " + arguments.property,
-                        harness::program_word(harness::program_name()),
-                        harness::shell_path(arguments.scenario)),
+                        text::program_word(harness::program_name()),
+                        text::shell_path(arguments.scenario)),
             {}});
 
     if (why->property) {
         const harness::Failure first{seed, outcome.digest, outcome.end, "", outcome.reports};
-        const auto examined = harness::examine({{&scenario, &first}}, 1, {}, span.value());
-        for (const harness::Fingerprint& found : examined.front())
+        const auto examined = examine({{&scenario, &first}}, 1, {}, span.value());
+        for (const Fingerprint& found : examined.front())
             if (covers(*why, found)) why = found;
     }
 
     ShrinkProgress progress;
-    harness::ShrinkOptions options;
+    ShrinkOptions options;
     options.budget = span.value();
-    options.with_excused = why->property && !harness::violated_at(outcome, *why);
+    options.with_excused = why->property && !violated_at(outcome, *why);
     options.stop = harness::StopSignals::caught;
-    options.on_progress = [&](const harness::ShrinkProgress& p) { progress.show(p); };
-    const harness::FailureToTell failure{
+    options.on_progress = [&](const repro::ShrinkProgress& p) { progress.show(p); };
+    const FailureToTell failure{
         &scenario,
         {arguments.scenario, arguments.sets, arguments.reproduce_without_config},
         seed,
         *why};
-    auto told = harness::shrink_and_explain(failure, options);
+    auto told = shrink_and_explain(failure, options);
     progress.finish();
     if (control) told.facts.control = control_text(*control);
-    if (name.empty()) name = harness::repro_name(scenario.name, *why, seed);
-    const auto path = harness::keep_repro(told.repro, directory, name);
+    if (name.empty()) name = repro_name(scenario.name, *why, seed);
+    const auto path = keep_repro(told.repro, directory, name);
     if (path)
-        harness::tell_where(told.facts, path.value(), told.repro.seed);
+        tell_where(told.facts, path.value(), told.repro.seed);
     else
-        harness::tell_without_repro(failure, told);
-    if (arguments.verbose) harness::tell_whole_story(told.facts);
-    fmt::print("{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
-                                             harness::width_for(STDOUT_FILENO)));
-    if (!path) return bad_input(path.error());
+        tell_without_repro(failure, told);
+    if (arguments.verbose) tell_whole_story(told.facts);
+    fmt::print("{}", failure_report(told.facts, text::paint_for(STDOUT_FILENO),
+                                    text::width_for(STDOUT_FILENO)));
+    if (!path) return cli::bad_input(path.error());
     fmt::print("\n{} smaller variants were tried in {}; the repro is {}\n",
-               harness::grouped(told.shrunk.tried),
-               harness::span_text(milliseconds(told.shrunk.elapsed.count())), path.value());
+               text::grouped(told.shrunk.tried),
+               text::span_text(milliseconds(told.shrunk.elapsed.count())), path.value());
     if (harness::StopSignals::caught()) return ExitCode::Undecided;
     return told.facts.doubt.empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

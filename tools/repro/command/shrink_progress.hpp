@@ -3,17 +3,17 @@
 #include "support/text/status_line.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 
 /// Shows the progress of shrinking on standard error, in the same way as Progress.
 class ShrinkProgress {
 public:
-    void show(const harness::ShrinkProgress& progress);
+    void show(const repro::ShrinkProgress& progress);
     /// Removes the line from the terminal.
     void finish() { line_.finish(); }
 
 private:
-    StatusLine line_;
+    text::StatusLine line_;
 };
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -6,7 +6,7 @@
 #include <optional>
 #include <variant>
 
-namespace lockstep::cli {
+namespace lockstep::repro::command {
 namespace {
 
 std::optional<sim::SimTime> time_of_strike(const harness::Outcome& outcome, std::size_t fault) {
@@ -46,4 +46,4 @@ std::string pin_lines(const harness::Outcome& outcome, const scenario::Resolved&
     return lines;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::repro::command

@@ -6,7 +6,7 @@
 #include <string>
 
 /// Explains what kept a lock blocked, for a waiter or for the work under it.
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Returns where a server or the answer to a release showed that the hold had ended.
 Place known_end(const Telling& t, const HoldTale& hold);
@@ -31,4 +31,4 @@ bool blame_restarted_lease(Telling& t, const HoldTale& hold, Place until);
 /// Explains a violation of workload.work_within.
 void tell_missing_work(Telling& t);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -2,7 +2,7 @@
 
 #include <map>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// The process number of the world's own records. They concern all processes, so they are not
@@ -23,7 +23,7 @@ Causality::Causality(const Chronicle& log) : log_(log), before_(log.size()) {
         const auto known = last.find(process);
         if (process != the_world && known != last.end()) link(known->second, place);
         last[process] = place;
-        if (const auto* taken = std::get_if<MessageTaken>(&log.at(place).what))
+        if (const auto* taken = std::get_if<harness::MessageTaken>(&log.at(place).what))
             link(log.sending_of(taken->number), place);
         if (const auto* granted = log.event<events::Granted>(place))
             if (const auto end = freed.find(granted->lock); end != freed.end())
@@ -69,10 +69,10 @@ Place Causality::message_behind(Place place) const {
     const sim::SimTime at = log_.time(place);
     for (Place back = place; back-- > 0 && log_.time(back) == at;) {
         if (log_.process(back) != log_.process(place)) continue;
-        if (const auto* taken = std::get_if<MessageTaken>(&log_.at(back).what))
+        if (const auto* taken = std::get_if<harness::MessageTaken>(&log_.at(back).what))
             return log_.sending_of(taken->number);
     }
     return nowhere;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// The happens-before relation of a run's log. It links:
 /// * each record of a process with the next record of that process
@@ -32,4 +32,4 @@ private:
     std::vector<std::vector<Place>> before_;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

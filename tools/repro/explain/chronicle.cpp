@@ -4,9 +4,9 @@
 #include <type_traits>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
-Chronicle::Chronicle(const Outcome& outcome) : outcome_(outcome) {
+Chronicle::Chronicle(const harness::Outcome& outcome) : outcome_(outcome) {
     properties::RunState state(properties::RunState::EndedHolds::Kept);
     for (Place place = 0; place < outcome.log.size(); ++place) {
         const auto& [time, who, what, group, worker] = outcome.log[place];
@@ -23,7 +23,7 @@ Chronicle::Chronicle(const Outcome& outcome) : outcome_(outcome) {
             hear(*event);
         } else if (const auto* world = std::get_if<sim::WorldEvent>(&what)) {
             hear(*world);
-        } else if (const auto* message = std::get_if<MessageLine>(&what)) {
+        } else if (const auto* message = std::get_if<harness::MessageLine>(&what)) {
             if (!message->is_note) sendings_.emplace_back(message->number, place);
         }
     }
@@ -63,9 +63,9 @@ Place Chronicle::of_ordinal(std::uint64_t ordinal) const {
 }
 
 Place Chronicle::last_by(sim::SimTime time) const {
-    const auto after =
-        std::upper_bound(outcome_.log.begin(), outcome_.log.end(), time,
-                         [](sim::SimTime t, const LoggedEvent& logged) { return t < logged.at; });
+    const auto after = std::upper_bound(
+        outcome_.log.begin(), outcome_.log.end(), time,
+        [](sim::SimTime t, const harness::LoggedEvent& logged) { return t < logged.at; });
     if (after == outcome_.log.begin()) return nowhere;
     return static_cast<Place>(after - outcome_.log.begin()) - 1;
 }
@@ -98,7 +98,7 @@ const HoldTale* Chronicle::hold(FencingToken token, Place before, LockId lock) c
 }
 
 std::string Chronicle::eviction(Place ended) const {
-    const MessageLine* why = note(ended - 1, world::NoteKind::Eviction);
+    const harness::MessageLine* why = note(ended - 1, world::NoteKind::Eviction);
     return why != nullptr && event<events::SessionEnded>(ended) != nullptr ? why->text : "";
 }
 
@@ -283,4 +283,4 @@ void Chronicle::on(Place place, const sim::Healed&) {
     healed_ = place;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

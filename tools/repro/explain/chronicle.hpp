@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// A position in Outcome::log.
 using Place = std::size_t;
@@ -99,10 +99,10 @@ struct LeaderTale {
 /// some events, the rest stays empty. Refers to the outcome, which must outlive the chronicle.
 class Chronicle {
 public:
-    explicit Chronicle(const Outcome& outcome);
+    explicit Chronicle(const harness::Outcome& outcome);
 
-    const Outcome& outcome() const { return outcome_; }
-    const LoggedEvent& at(Place place) const { return outcome_.log[place]; }
+    const harness::Outcome& outcome() const { return outcome_; }
+    const harness::LoggedEvent& at(Place place) const { return outcome_.log[place]; }
     std::size_t size() const { return outcome_.log.size(); }
     /// Returns the simulated time of the place. For `nowhere`, returns the time of the last record.
     sim::SimTime time(Place place) const;
@@ -122,8 +122,9 @@ public:
         return event != nullptr ? std::get_if<E>(event) : nullptr;
     }
     /// Returns null unless the record is a note of this kind.
-    const MessageLine* note(Place place, world::NoteKind kind) const {
-        const auto* line = place < size() ? std::get_if<MessageLine>(&at(place).what) : nullptr;
+    const harness::MessageLine* note(Place place, world::NoteKind kind) const {
+        const auto* line =
+            place < size() ? std::get_if<harness::MessageLine>(&at(place).what) : nullptr;
         return line != nullptr && line->is_note && line->note == kind ? line : nullptr;
     }
     /// Returns the place of the event with this ordinal, or `nowhere` if there is none.
@@ -191,7 +192,7 @@ private:
     template <class E>
     void on(Place, const E&) {}
 
-    const Outcome& outcome_;
+    const harness::Outcome& outcome_;
     properties::WorkerIds workers_;
     std::vector<Place> ordinals_;  ///< places of event 1, 2, ...
     std::vector<std::pair<std::uint64_t, Place>> sendings_;
@@ -208,4 +209,4 @@ private:
     Place healed_ = nowhere;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -10,7 +10,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using Ends = std::pair<sim::ProcessId, sim::ProcessId>;
@@ -26,7 +26,7 @@ public:
         : log_(log), settings_(settings) {
         for (Place place = 0; place < log.size(); ++place) {
             const sim::ProcessId process = log.process(place);
-            if (const auto* taken = std::get_if<MessageTaken>(&log.at(place).what))
+            if (const auto* taken = std::get_if<harness::MessageTaken>(&log.at(place).what))
                 taken_.emplace(taken->number, place);
             if (const auto* reset = log.world_event<sim::LinkWasReset>(place))
                 resets_[std::minmax(process, reset->peer)].push_back(place);
@@ -35,7 +35,7 @@ public:
 
     std::vector<DelayTale> find(Place end) {
         for (Place place = 0; place <= end && place < log_.size(); ++place) {
-            const auto* line = std::get_if<MessageLine>(&log_.at(place).what);
+            const auto* line = std::get_if<harness::MessageLine>(&log_.at(place).what);
             if (line != nullptr && !line->is_note && line->dropped.empty()) on_sent(place, *line);
             if (const auto* hiccup = log_.world_event<sim::LinkHiccup>(place))
                 on_hiccup(place, *hiccup);
@@ -84,7 +84,7 @@ private:
     }
 
     /// A message that waits for a paused process has arrived, and the pause has its own step.
-    sim::SimTime arrival_of(Place sent, const MessageLine& line) const {
+    sim::SimTime arrival_of(Place sent, const harness::MessageLine& line) const {
         const auto taken = taken_.find(line.number);
         const Place by = taken == taken_.end() ? log_.size() - 1 : taken->second;
         sim::SimTime arrival =
@@ -116,7 +116,7 @@ private:
         return end == nowhere ? sim::SimTime::never() : log_.time(end);
     }
 
-    void on_sent(Place place, const MessageLine& line) {
+    void on_sent(Place place, const harness::MessageLine& line) {
         const sim::ProcessId from = log_.process(place);
         const sim::LinkModel& link =
             is_server(from) && is_server(line.to) ? settings_.server_link : settings_.client_link;
@@ -140,8 +140,9 @@ private:
     /// The record of the message follows that of its hiccup.
     void on_hiccup(Place place, const sim::LinkHiccup& hiccup) {
         const sim::ProcessId from = log_.process(place);
-        const auto* line =
-            place + 1 < log_.size() ? std::get_if<MessageLine>(&log_.at(place + 1).what) : nullptr;
+        const auto* line = place + 1 < log_.size()
+                               ? std::get_if<harness::MessageLine>(&log_.at(place + 1).what)
+                               : nullptr;
         if (hiccup.lasts.ns > 0)
             add({kind_of(&hiccup), from, hiccup.peer, place, log_.time(place) + hiccup.lasts});
         else if (line == nullptr || !line->dropped.empty())
@@ -201,4 +202,4 @@ std::vector<DelayTale> delays_in(const Chronicle& log, const scenario::Resolved&
     return DelayFinder(log, settings).find(end);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -7,7 +7,7 @@
 #include <vector>
 
 /// Finds the delays of a run that no line `FAULT` accounts for.
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 struct DelayTale {
     enum class Kind : std::uint8_t {
@@ -30,4 +30,4 @@ struct DelayTale {
 std::vector<DelayTale> delays_in(const Chronicle& log, const scenario::Resolved& settings,
                                  Place end);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -19,7 +19,7 @@
 #include <cctype>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using properties::PropertyId;
@@ -70,7 +70,7 @@ public:
     explicit Relevance(const Telling& t) : t_(t) {}
 
     bool operator()(Place place) const {
-        const LoggedEvent& logged = t_.log.at(place);
+        const harness::LoggedEvent& logged = t_.log.at(place);
         process_ = logged.process;
         if (const auto* event = std::get_if<events::Event>(&logged.what))
             return std::visit([this](const auto& e) { return matters(e); }, *event);
@@ -169,7 +169,7 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
         const bool twins = t.log.time(a) == t.log.time(b) && t.log.actor(a) == t.log.actor(b);
         const bool marked = t.decisive == a || t.decisive == b;
         const auto stands_alone = [&](Place place) {
-            const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+            const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
             return (line != nullptr && !line->is_note) ||
                    t.log.world_event<sim::FaultStarted>(place) ||
                    t.log.world_event<sim::LinkHiccup>(place);
@@ -268,7 +268,7 @@ bool is_renewal(const Chronicle& log, Place place) {
 
 /// True for routine records: messages, checks of a hold, reads and writes.
 bool is_routine(const Chronicle& log, Place place) {
-    if (const auto* message = std::get_if<MessageLine>(&log.at(place).what))
+    if (const auto* message = std::get_if<harness::MessageLine>(&log.at(place).what))
         return !message->is_note;
     return log.event<events::MayActAsked>(place) != nullptr ||
            log.event<events::WriteSent>(place) != nullptr ||
@@ -325,7 +325,7 @@ std::string sentence(std::string text) {
 /// string if nothing excuses the violation.
 std::string excuse(const Telling& t) {
     const auto& need = t.violation.excused_by;
-    if (!need) return excuse_text(t.violation);
+    if (!need) return harness::excuse_text(t.violation);
     std::string text =
         fmt::format("the assumption {} for {}s, which {} needs, was broken",
                     properties::to_string(need->assumption), properties::to_string(need->kind),
@@ -360,7 +360,7 @@ void tell_excuse(Telling& t) {
 void tell_lagging_inbox(Telling& t) {
     for (Place place = std::min(t.at + 1, t.log.size()); place-- > 0;) {
         if (t.violation.at - t.log.time(place) > t.settings.live1_bound()) return;
-        const MessageLine* note = t.log.note(place, world::NoteKind::Lag);
+        const harness::MessageLine* note = t.log.note(place, world::NoteKind::Lag);
         if (note == nullptr) continue;
         t.step(place, Rank::Needed);
         add_fact(t,
@@ -452,9 +452,9 @@ std::string due_text(const Telling& t) {
 
 }  // namespace
 
-Explanation tell_events(const Outcome& outcome, const scenario::Resolved& settings,
+Explanation tell_events(const harness::Outcome& outcome, const scenario::Resolved& settings,
                         const properties::Violation& violation) {
-    std::optional<Outcome> of_group;
+    std::optional<harness::Outcome> of_group;
     if (violation.group) of_group = seen_by_group(outcome, *violation.group);
     const Chronicle log(of_group ? *of_group : outcome);
     const Phrases words(log, settings);
@@ -468,7 +468,7 @@ Explanation tell_events(const Outcome& outcome, const scenario::Resolved& settin
     out.versions = versions_text(outcome, settings);
     if (log.size() == 0) return out;
     const Causality causes(log);
-    const WorkerFailure* of_worker = tell_worker(t);
+    const harness::WorkerFailure* of_worker = tell_worker(t);
     const bool is_complete = of_worker != nullptr || tell_service(t, causes);
     auto shown = shown_steps(t);
     if (!is_complete)
@@ -517,4 +517,4 @@ Explanation tell_events(const Outcome& outcome, const scenario::Resolved& settin
     return out;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// One line of the story of a failure.
 struct ExplainedStep {
@@ -47,7 +47,7 @@ struct Explanation {
 };
 
 /// Explains a run of the simulator.
-Explanation tell_events(const Outcome& outcome, const scenario::Resolved& settings,
+Explanation tell_events(const harness::Outcome& outcome, const scenario::Resolved& settings,
                         const properties::Violation& violation);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Whether the same run also fails with another build of the program, the baseline.
 enum class Baseline : std::uint8_t { NotAsked, Held, FailsToo, FailsOtherwise, CouldNotTell };
@@ -68,15 +68,15 @@ void tell_whole_story(FailureFacts& facts);
 
 /// Returns the report for a terminal, ending with a line feed. Wraps lines at `width` columns. If
 /// `width` is 0, only the "cause" and "fencing" paragraphs are wrapped, at 100 columns.
-std::string failure_report(const FailureFacts& facts, const Paint& paint = {},
+std::string failure_report(const FailureFacts& facts, const text::Paint& paint = {},
                            std::size_t width = 0);
 
 /// Returns only the explanation (harm, story, cause, fencing), without headline and commands.
 std::string explanation_text(const Explanation& explanation,
-                             const std::vector<std::string>& process_names, const Paint& paint = {},
-                             std::size_t width = 0);
+                             const std::vector<std::string>& process_names,
+                             const text::Paint& paint = {}, std::size_t width = 0);
 
 /// Returns text such as "main held: new in this change". Empty for Baseline::NotAsked.
 std::string baseline_text(Baseline baseline, const std::string& name);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

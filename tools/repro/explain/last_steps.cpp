@@ -15,7 +15,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// So many of the last records are shown, whatever they are.
@@ -33,14 +33,14 @@ std::string name_if_one_of(const Chronicle& log, Place place) {
 /// have done so. Returns "" for others.
 std::string turning_point(const Chronicle& log, Place place) {
     const auto& what = log.at(place).what;
-    if (const auto* line = std::get_if<MessageLine>(&what))
+    if (const auto* line = std::get_if<harness::MessageLine>(&what))
         return line->is_note ? std::to_string(line->topic) : "";
-    if (const auto* taken = std::get_if<MessageTaken>(&what)) {
+    if (const auto* taken = std::get_if<harness::MessageTaken>(&what)) {
         const Place sent = log.sending_of(taken->number);
         const bool from_server =
             sent != nowhere &&
             log.outcome().process_kinds.at(taken->from.value - 1) == sim::ProcessKind::Server;
-        return from_server ? std::get<MessageLine>(log.at(sent).what).kind : "";
+        return from_server ? std::get<harness::MessageLine>(log.at(sent).what).kind : "";
     }
     return name_if_one_of<events::BecameLeader, events::SteppedDown, events::VoteCast,
                           events::TransferBegan, events::MembersChanged, events::Truncated,
@@ -82,7 +82,7 @@ std::vector<Place> unfinished_change(const Chronicle& log) {
         if (!kind.empty() &&
             kinds.emplace(own ? log.process(place) : sim::ProcessId(), kind).second)
             places.push_back(own ? origin_of_members(log, place) : place);
-        const auto* note = std::get_if<MessageLine>(&log.at(place).what);
+        const auto* note = std::get_if<harness::MessageLine>(&log.at(place).what);
         const bool is_state = note != nullptr && note->note == world::NoteKind::Standstill;
         if (is_state) places.push_back(place);
         operated = operated || is_state || kind == events::ChangeTold::name;
@@ -151,7 +151,7 @@ std::string flood_in(const Chronicle& log, const Phrases& words) {
     std::uint64_t all = 0;
     for (Place place = log.size(); place-- > 0;) {
         if (log.time(nowhere) - log.time(place) >= seconds(1)) break;
-        const auto* line = std::get_if<MessageLine>(&log.at(place).what);
+        const auto* line = std::get_if<harness::MessageLine>(&log.at(place).what);
         if (line == nullptr || line->is_note) continue;
         ++counts[{log.process(place), line->to, line->kind}];
         ++all;
@@ -160,8 +160,8 @@ std::string flood_in(const Chronicle& log, const Phrases& words) {
     if (most == counts.end()) return "";
     const auto& [from, to, kind] = most->first;
     return fmt::format(
-        "{} messages were sent in the last second; {} of them were {} from {} to {}.", grouped(all),
-        grouped(most->second), kind, words.who(from), words.who(to));
+        "{} messages were sent in the last second; {} of them were {} from {} to {}.",
+        text::grouped(all), text::grouped(most->second), kind, words.who(from), words.who(to));
 }
 
 }  // namespace
@@ -173,14 +173,14 @@ std::vector<Place> last_places(const Chronicle& log, sim::ProcessId process, Pla
     std::set<std::string> kinds{""};
     std::size_t earlier_messages = 0;
     for (Place place = end; place-- > 0 && places.size() < most_places;) {
-        const LoggedEvent& logged = log.at(place);
+        const harness::LoggedEvent& logged = log.at(place);
         if (process && logged.process != process) continue;
         // Of several appends in a row, the last one is enough.
         if (log.event<events::Appended>(place) != nullptr && !places.empty() &&
             log.event<events::Appended>(places.back()) != nullptr)
             continue;
-        const bool taken = std::holds_alternative<MessageTaken>(logged.what);
-        const bool message = taken || std::holds_alternative<MessageLine>(logged.what);
+        const bool taken = std::holds_alternative<harness::MessageTaken>(logged.what);
+        const bool message = taken || std::holds_alternative<harness::MessageLine>(logged.what);
         const bool is_new = replica && kinds.insert(turning_point(log, place)).second;
         if (places.size() < (replica ? steps_with_messages / 2 : steps_with_messages) ||
             (replica ? is_new && (!taken || ++earlier_messages <= 2) : !message))
@@ -194,8 +194,8 @@ std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessI
     for (Place place = end; place-- > 0;) {
         if (log.time(place) != at) break;
         if (log.process(place) != process) continue;
-        const auto* line = std::get_if<MessageLine>(&log.at(place).what);
-        if (std::holds_alternative<MessageTaken>(log.at(place).what) ||
+        const auto* line = std::get_if<harness::MessageLine>(&log.at(place).what);
+        if (std::holds_alternative<harness::MessageTaken>(log.at(place).what) ||
             (line != nullptr && line->is_note) || log.event<events::LogDurable>(place) != nullptr)
             return fmt::format("It happens just after {} {}.", words.who(process),
                                words.text(place));
@@ -203,18 +203,18 @@ std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessI
     return "";
 }
 
-Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& settings) {
+Explanation tell_last_events(const harness::Outcome& outcome, const scenario::Resolved& settings) {
     Explanation out;
     const Chronicle log(outcome);
     const Phrases words(log, settings);
     out.at = sim::SimTime{} + outcome.simulated;
     out.versions = versions_text(outcome, settings);
     // A timer leaves no record. So an earlier record does not tell which process failed.
-    const LoggedEvent& last = outcome.log.back();
+    const harness::LoggedEvent& last = outcome.log.back();
     const sim::ProcessId active = last.at == out.at ? last.process : sim::ProcessId();
     out.harm = fmt::format("The run ended at {}. These were the last steps{}:", words.when(out.at),
                            active ? " of " + words.who(active) : "");
-    if (outcome.end == End::Stuck) out.chain = unfinished_change(log);
+    if (outcome.end == harness::End::Stuck) out.chain = unfinished_change(log);
     const bool operated = !out.chain.empty();
     if (operated)
         out.harm = "The run did not finish. These were the last changes of members and leaders:";
@@ -239,7 +239,7 @@ Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& s
     if (operated) out.cause = last_step_of_change(log, words);
     if (outcome.is_flooded) out.cause = flood_in(log, words);
     // A server of a mixed run notes its own crash.
-    if (const auto* note = std::get_if<MessageLine>(&last.what);
+    if (const auto* note = std::get_if<harness::MessageLine>(&last.what);
         active && !out.versions.empty() && note != nullptr && note->note == world::NoteKind::Breach)
         out.cause = fmt::format("{} {}. {}", words.who(active), note->text,
                                 last_input(log, words, active, out.at, log.size() - 1));
@@ -247,4 +247,4 @@ Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& s
     return out;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 inline constexpr const char* history_words =
     "The state may have gone wrong earlier, so the story shows what happened before to the lock, "
     "session or entry that the assertion names.";
 
 /// For a run of the simulator that crashed or got stuck. Its log must not be empty.
-Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& settings);
+Explanation tell_last_events(const harness::Outcome& outcome, const scenario::Resolved& settings);
 
 /// Returns the places before `end` that tell best what the process did last, the latest first.
 /// Without a process, returns those of all processes.
@@ -24,4 +24,4 @@ std::vector<Place> last_places(const Chronicle& log, sim::ProcessId process, Pla
 std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessId process,
                        sim::SimTime at, Place end);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -3,7 +3,7 @@
 #include "core/base/in_seconds.hpp"
 #include "tools/repro/explain/telling.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 class Account {
@@ -336,4 +336,4 @@ LeaseAccount account_for(Telling& telling, const SessionTale& session) {
     return Account(telling, session).make();
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

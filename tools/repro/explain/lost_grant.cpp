@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 struct LostGrant {
@@ -88,9 +88,9 @@ void show_lost_entry(Telling& t, const LostGrant& grant, sim::ProcessId successo
 
 }  // namespace
 
-LostInFailover lost_in_failover(const Outcome& outcome, const scenario::Resolved& settings,
+LostInFailover lost_in_failover(const harness::Outcome& outcome, const scenario::Resolved& settings,
                                 const properties::Violation& violation) {
-    std::optional<Outcome> of_group;
+    std::optional<harness::Outcome> of_group;
     if (violation.group) of_group = seen_by_group(outcome, *violation.group);
     const Chronicle log(of_group ? *of_group : outcome);
     if (log.size() == 0) return LostInFailover::NoGrant;
@@ -138,4 +138,4 @@ bool tell_lost_grant(Telling& t) {
     return true;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

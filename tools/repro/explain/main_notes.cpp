@@ -9,7 +9,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace note_weights {
 namespace {
 
@@ -196,4 +196,4 @@ std::vector<ExplainedStep> main_notes(const std::vector<MoveNote>& notes,
     return story;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -5,13 +5,13 @@
 
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// One step of a run of the adversary.
 struct MoveNote {
     ExplainedStep step;
     world::NoteKind kind = world::NoteKind::Plain;
-    const MessageLine* line = nullptr;  ///< in the log
+    const harness::MessageLine* line = nullptr;  ///< in the log
     bool is_needed = false;
 };
 
@@ -20,4 +20,4 @@ struct MoveNote {
 std::vector<ExplainedStep> main_notes(const std::vector<MoveNote>& notes,
                                       const properties::Mentions& finding);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Returns where the hold's lease ran out for its client or for the servers, or `nowhere`.
@@ -55,7 +55,7 @@ std::string broken_links(const Telling& t, sim::ProcessId process, Place place,
 std::string renewal_obstacle(const Telling& t, sim::ProcessId client, Place place) {
     const Place call = last_call_to_server(t, client, place);
     if (call == nowhere) return "";
-    const sim::ProcessId asked = std::get<MessageLine>(t.log.at(call).what).to;
+    const sim::ProcessId asked = std::get<harness::MessageLine>(t.log.at(call).what).to;
     if (const std::string links = broken_links(t, client, place, asked); !links.empty())
         return "it " + links;
     if (const Place still = t.log.still_since(asked, place); still != nowhere)
@@ -115,7 +115,7 @@ bool tell_unrenewed(Telling& t, const HoldTale& hold, const SessionTale& session
 
 Place last_call_to_server(const Telling& t, sim::ProcessId client, Place by) {
     for (Place place = by + 1; place-- > 0;) {
-        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
         if (line != nullptr && !line->is_note && t.log.process(place) == client &&
             line->to.value <= t.settings.servers.size())
             return place;
@@ -135,4 +135,4 @@ void tell_missing_renewal(Telling& t) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 struct LockPhase {
@@ -270,7 +270,8 @@ private:
 
     bool blame_no_leader(const LockPhase& phase) {
         const Place at = middle(phase);
-        const bool has_leaders = is_own_service(t_.settings.service) || !t_.log.leaders().empty();
+        const bool has_leaders =
+            harness::is_own_service(t_.settings.service) || !t_.log.leaders().empty();
         if (!has_leaders || t_.log.leader_at(at) != nullptr) return false;
         Place lost = nowhere;
         for (const LeaderTale& leader : t_.log.leaders())
@@ -353,4 +354,4 @@ void tell_missing_work(Telling& t) {
         MissingWork(t, LockId(1)).tell_standstill();
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Quotes in the explanation the last message that the holder or a server logged after the renewal
@@ -20,7 +20,7 @@ void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
     const Place from = t.log.last_by(t.log.time(renewed) - Duration{1}) + 1;
     t.pivot += last_note(t, lost.client, from, t.at + 1);
     for (Place place = from; place <= t.at; ++place)
-        if (const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
             line != nullptr && line->is_note && t.log.process(place) == lost.client)
             t.looks_like = "a client library that gives up after its renewals have failed";
 }
@@ -134,4 +134,4 @@ void tell_needless_loss(Telling& t) {
     t.decide(t.at);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -2,14 +2,14 @@
 
 #include "scenarios/world/recorder.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
-Outcome seen_by_group(const Outcome& outcome, std::uint32_t group) {
-    Outcome seen = outcome;
-    for (LoggedEvent& logged : seen.log)
+harness::Outcome seen_by_group(const harness::Outcome& outcome, std::uint32_t group) {
+    harness::Outcome seen = outcome;
+    for (harness::LoggedEvent& logged : seen.log)
         if (logged.group != group && logged.group != world::no_group)
             logged = {logged.at, {}, sim::WorldEvent(sim::MessagesCounted{})};
     return seen;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,18 +8,18 @@
 #include <algorithm>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Returns how long the message that a server took at this place had waited for its processor.
 Duration wait_for_processor(const Telling& t, Place place) {
-    const auto* taken = std::get_if<MessageTaken>(&t.log.at(place).what);
+    const auto* taken = std::get_if<harness::MessageTaken>(&t.log.at(place).what);
     const sim::ProcessId server = t.log.process(place);
     if (taken == nullptr || server.value > t.settings.servers.size()) return {};
     const Place sent = t.log.sending_of(taken->number);
     if (sent == nowhere) return {};
     sim::SimTime since =
-        std::min(std::get<MessageLine>(t.log.at(sent).what).arrives, t.log.time(place));
+        std::min(std::get<harness::MessageLine>(t.log.at(sent).what).arrives, t.log.time(place));
     // A pause has its own step, and a cut may hold a message beyond its planned arrival.
     for (const PauseTale& pause : t.log.pauses())
         if (pause.process == server && pause.from < place)
@@ -45,7 +45,7 @@ void tell_overload(Telling& t) {
     }
     // A request and its answer both wait. So from here on, the waits alone can cause an election.
     if (longest * 2 < t.settings.election_min) return;
-    const sim::ProcessId sender = std::get<MessageTaken>(t.log.at(slowest).what).from;
+    const sim::ProcessId sender = std::get<harness::MessageTaken>(t.log.at(slowest).what).from;
     t.step(slowest, Rank::Needed,
            fmt::format(
                "DELAY: only now reads a message from {}, which has waited {} for its processor",
@@ -55,8 +55,8 @@ void tell_overload(Telling& t) {
              fmt::format("Messages waited up to {} at {}, because each takes {} of its processor "
                          "(cluster.message_cost).",
                          span_in_seconds(longest), t.words.who(slowest),
-                         span_text(t.settings.message_cost)));
+                         text::span_text(t.settings.message_cost)));
     if (t.looks_like.empty()) t.looks_like = "an overloaded server";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

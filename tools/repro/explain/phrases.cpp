@@ -13,7 +13,7 @@
 #include <type_traits>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// One phrase for each kind of event that a story may tell.
@@ -325,7 +325,7 @@ public:
         return fmt::format("fault missed its target: {}", words_.fault(e.fault));
     }
     std::string operator()(const sim::AssumptionBroken& e) const {
-        return "breaks an assumption: " + broken_text({e.assumption, e.kind});
+        return "breaks an assumption: " + harness::broken_text({e.assumption, e.kind});
     }
     std::string operator()(const sim::Healed&) const { return "all faults are over"; }
     std::string operator()(const sim::Stopping&) const { return "the workers are told to finish"; }
@@ -347,8 +347,8 @@ private:
     std::string in_plain_fields() const {
         const auto& what = log_.at(place_).what;
         if (const auto* event = std::get_if<events::Event>(&what))
-            return describe(words_.names(), *event);
-        return describe(words_.names(), std::get<sim::WorldEvent>(what));
+            return harness::describe(words_.names(), *event);
+        return harness::describe(words_.names(), std::get<sim::WorldEvent>(what));
     }
 
     const Phrases& words_;
@@ -359,19 +359,19 @@ private:
 }  // namespace
 
 std::string Phrases::text(Place place) const {
-    const LoggedEvent& logged = log_.at(place);
+    const harness::LoggedEvent& logged = log_.at(place);
     const Speaker speaker(*this, log_, place);
     if (const auto* event = std::get_if<events::Event>(&logged.what))
         return std::visit(speaker, *event);
     if (const auto* event = std::get_if<sim::WorldEvent>(&logged.what))
         return std::visit(speaker, *event);
-    if (const auto* message = std::get_if<MessageLine>(&logged.what))
+    if (const auto* message = std::get_if<harness::MessageLine>(&logged.what))
         return message->is_note ? message->text
                                 : fmt::format("sends to {}: {}", who(message->to), message->brief);
-    const auto& taken = std::get<MessageTaken>(logged.what);
+    const auto& taken = std::get<harness::MessageTaken>(logged.what);
     if (const Place sent = log_.sending_of(taken.number); sent != nowhere)
         return fmt::format("receives from {}: {}", who(taken.from),
-                           std::get<MessageLine>(log_.at(sent).what).brief);
+                           std::get<harness::MessageLine>(log_.at(sent).what).brief);
     return fmt::format("handles a message from {}", who(taken.from));
 }
 
@@ -401,12 +401,12 @@ std::string Phrases::holder(FencingToken token, Place by) const {
 }
 
 std::string Phrases::when(Place place) const {
-    return place == nowhere ? "the end" : seconds_text(log_.time(place).ns);
+    return place == nowhere ? "the end" : text::seconds_text(log_.time(place).ns);
 }
 
 std::string Phrases::span(Duration d) {
     if (d.ns >= 0 && d.ns < 1'000'000) return span_in_seconds(d);
-    return seconds_text(d.ns) + " s";
+    return text::seconds_text(d.ns) + " s";
 }
 
 std::string Phrases::between(Place from, Place to) const {
@@ -422,4 +422,4 @@ std::string Phrases::listed(const std::vector<std::string>& words) {
     return in_a_sentence(words);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// The wording of explanations. Describes an event as a predicate; its subject is the process.
 class Phrases {
@@ -25,7 +25,7 @@ public:
     std::string client(SessionId session) const;
     std::string holder(FencingToken token, Place by) const;
     std::string when(Place place) const;  ///< "12.300", or "the end" for `nowhere`
-    std::string when(sim::SimTime at) const { return seconds_text(at.ns); }
+    std::string when(sim::SimTime at) const { return text::seconds_text(at.ns); }
     /// Returns the time from one place to the other, such as "1.204 s".
     std::string between(Place from, Place to) const;
     /// Returns "for 8.000 s, until 13.900", or "until the end of the run" if `to` is `nowhere`.
@@ -39,7 +39,7 @@ public:
     std::string place_in_turn(Place place) const;
     std::string token(FencingToken token) const { return names_.token(token); }  ///< ", token 3"
     std::string in_brackets(FencingToken token) const { return names_.token(token, " (", ")"); }
-    const Names& names() const { return names_; }
+    const harness::Names& names() const { return names_; }
 
     /// Returns seconds with three decimals. Spans under a millisecond get a smaller unit.
     static std::string span(Duration d);
@@ -49,7 +49,7 @@ public:
 private:
     const Chronicle& log_;
     const sim::FaultPlan& plan_;
-    Names names_;
+    harness::Names names_;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,7 +8,7 @@
 #include <string>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using properties::Mentions;
@@ -142,4 +142,4 @@ void show_relied_on(Telling& t) {
             Rank::Linked);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 void Replicas::cut(Replica& replica, LogIndex from) {
     replica.entries.erase(replica.entries.lower_bound(from), replica.entries.end());
@@ -86,4 +86,4 @@ std::vector<sim::ProcessId> voters_of(const Telling& t, sim::ProcessId server, P
     return voters;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

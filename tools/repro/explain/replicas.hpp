@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// The logs of all servers at one place of a run, rebuilt from their events. Where the events do
 /// not tell, a server gets the benefit of the doubt.
@@ -52,4 +52,4 @@ private:
 /// Returns the servers that this server took for the voters at the place.
 std::vector<sim::ProcessId> voters_of(const Telling& t, sim::ProcessId server, Place place);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -9,13 +9,13 @@
 #include <algorithm>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Returns the last place at which the service can have heard of the hold's session.
 Place last_sign_of_life(const Telling& t, const HoldTale& hold, Place until) {
     // Some services do not report that a renewal has arrived. Each one that was sent then counts.
-    const bool reports_arrivals = is_own_service(t.settings.service);
+    const bool reports_arrivals = harness::is_own_service(t.settings.service);
     Place last = std::min(hold.granted, hold.told);
     if (const SessionTale* session = t.log.session(hold.session))
         for (const RenewalTale& renewal : session->renewals)
@@ -26,8 +26,8 @@ Place last_sign_of_life(const Telling& t, const HoldTale& hold, Place until) {
 }
 
 bool offers_checkpoints(const Telling& t) {
-    const ServiceEntry* service = find_service(t.settings.service);
-    return service != nullptr && uses_key(service->face, "lease.checkpoint_every");
+    const harness::ServiceEntry* service = harness::find_service(t.settings.service);
+    return service != nullptr && harness::uses_key(service->face, "lease.checkpoint_every");
 }
 
 }  // namespace
@@ -84,4 +84,4 @@ bool blame_restarted_lease(Telling& t, const HoldTale& hold, Place until) {
     return true;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

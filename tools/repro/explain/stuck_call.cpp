@@ -9,7 +9,7 @@
 #include <set>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace stuck_call {
 namespace {
 
@@ -115,7 +115,7 @@ void tell_stuck_call(Telling& t) {
 }
 
 std::string tell_stuck_call(std::vector<MoveNote>& notes, const properties::Mentions& finding,
-                            const Outcome& outcome) {
+                            const harness::Outcome& outcome) {
     const auto calls = finding.of<properties::CallNumber>();
     if (calls.empty()) return "";
     const auto is_step = [&](const MoveNote& note) {
@@ -126,7 +126,7 @@ std::string tell_stuck_call(std::vector<MoveNote>& notes, const properties::Ment
     const auto text = [&outcome](MoveNote& note, bool is_needed) {
         note.is_needed = is_needed;
         const std::uint32_t who = note.step.process.value;
-        return fmt::format("at {}, {}{}", seconds_text(note.step.at.ns),
+        return fmt::format("at {}, {}{}", text::seconds_text(note.step.at.ns),
                            who == 0 ? "" : outcome.process_names.at(who - 1) + " ",
                            note.line->brief);
     };
@@ -149,4 +149,4 @@ std::string tell_stuck_call(std::vector<MoveNote>& notes, const properties::Ment
     return told;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

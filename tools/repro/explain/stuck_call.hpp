@@ -9,7 +9,7 @@
 
 /// Of a call or a change that does not finish, a story names the last step that it has reached, and
 /// each change of leader since.
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Returns the sentences about `what`, whose last step is at `last`.
 std::string stuck_words(std::string_view what, const Chronicle& log, const Phrases& words,
@@ -20,6 +20,6 @@ void tell_stuck_call(Telling& telling);
 
 /// For a run of the adversary. Marks the steps as needed, and returns the sentences.
 std::string tell_stuck_call(std::vector<MoveNote>& notes, const properties::Mentions& finding,
-                            const Outcome& outcome);
+                            const harness::Outcome& outcome);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -11,7 +11,7 @@
 #include <string>
 #include <tuple>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 constexpr std::size_t most_delays = 4;
@@ -104,7 +104,7 @@ std::string silent_connection_step(const Telling& t, Place place) {
     const auto* reset = t.log.world_event<sim::LinkWasReset>(place);
     if (reset == nullptr || !t.is_server(reset->peer)) return "";
     for (Place heard = place; heard-- > 0;) {
-        const auto* taken = std::get_if<MessageTaken>(&t.log.at(heard).what);
+        const auto* taken = std::get_if<harness::MessageTaken>(&t.log.at(heard).what);
         if (t.log.process(heard) != t.log.process(place)) continue;
         // A process that did not run could not hear anything.
         if (t.log.world_event<sim::Resumed>(heard) != nullptr ||
@@ -187,4 +187,4 @@ std::vector<Place> tell_decisions(Telling& t) {
     return places;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

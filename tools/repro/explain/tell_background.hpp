@@ -6,7 +6,7 @@
 
 /// What shortly before a violation has set it up, whatever the property. These steps come in
 /// addition to those of the property's own story. Both functions return their places.
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Adds the longest delays that no fault of the story accounts for. If one of them can explain a
 /// missed time limit, the cause says so, and blames no code.
@@ -16,4 +16,4 @@ std::vector<Place> tell_delays(Telling& t);
 /// give up a silent connection, or to let a lease in focus expire.
 std::vector<Place> tell_decisions(Telling& t);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Two holds of one lock whose clients relied on it at the same time.
@@ -51,7 +51,7 @@ bool blame_etcd_restore(Telling& t, const HoldTale& hold) {
     if (t.settings.service != "etcd" || hold.freed > t.at) return false;
     const Duration restored = world::restored_at.in(t.settings);
     for (Place place = 0; restored.ns > 0 && place < hold.freed; ++place) {
-        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
         if (line == nullptr || line->note != world::NoteKind::Milestone ||
             t.log.time(place) < sim::SimTime() + restored)
             continue;
@@ -226,7 +226,7 @@ private:
     Slow slow_message(Place from, Duration least) const {
         Slow last;
         for (Place place = from; place < t_.at; ++place) {
-            const auto* taken = std::get_if<MessageTaken>(&log_.at(place).what);
+            const auto* taken = std::get_if<harness::MessageTaken>(&log_.at(place).what);
             if (taken == nullptr || (taken->from != older_.client && taken->from != newer_.client))
                 continue;
             const Place sent = log_.sending_of(taken->number);
@@ -249,7 +249,7 @@ private:
         if (slow.sent == nowhere) return "";
         const Place slowest = slow.sent;
         const Place heard = slow.heard;
-        const auto& line = std::get<MessageLine>(log_.at(slowest).what);
+        const auto& line = std::get<harness::MessageLine>(log_.at(slowest).what);
         t_.decide(slowest, fmt::format("sends {} to {}, which receives it only at {}, {} later",
                                        line.kind, t_.name(line.to), t_.words.when(heard),
                                        t_.words.between(slowest, heard)));
@@ -343,4 +343,4 @@ void tell_early_end(Telling& t) {
     if (!believed.empty()) t.fencing = fencing_of(t, believed);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

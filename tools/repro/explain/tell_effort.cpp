@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using properties::PropertyId;
@@ -92,4 +92,4 @@ void tell_effort(Telling& t) {
     t.troubles(t.focus.processes, from, t.at, Rank::Helpful);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -13,7 +13,7 @@
 #include "tools/repro/explain/stuck_call.hpp"
 #include "tools/repro/explain/traces/traces.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Adds the process's last `count` events of type E before the violation to the story.
@@ -264,4 +264,4 @@ bool tell_own_kind(Telling& t) {
     return false;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using world::NoteKind;
@@ -26,17 +26,17 @@ bool is_fault_note(NoteKind kind) {
 }
 
 /// All that a caller does counts as a call.
-NoteKind kind_of_note(const Outcome& outcome, sim::ProcessId process, NoteKind kind) {
+NoteKind kind_of_note(const harness::Outcome& outcome, sim::ProcessId process, NoteKind kind) {
     const bool of_caller = process && process.value <= outcome.process_kinds.size() &&
                            outcome.process_kinds[process.value - 1] != sim::ProcessKind::Server;
     return kind == NoteKind::Plain && of_caller ? NoteKind::Call : kind;
 }
 
-std::vector<MoveNote> notes_until(const Outcome& outcome, sim::SimTime end) {
+std::vector<MoveNote> notes_until(const harness::Outcome& outcome, sim::SimTime end) {
     std::vector<MoveNote> notes;
     for (std::size_t place = 0; place < outcome.log.size(); ++place) {
-        const LoggedEvent& logged = outcome.log[place];
-        const auto* line = std::get_if<MessageLine>(&logged.what);
+        const harness::LoggedEvent& logged = outcome.log[place];
+        const auto* line = std::get_if<harness::MessageLine>(&logged.what);
         if (line == nullptr || logged.at > end) continue;
         const NoteKind kind = kind_of_note(outcome, logged.process, line->note);
         notes.push_back({{logged.at, logged.process, line->text, false, place, is_fault_note(kind)},
@@ -63,7 +63,7 @@ void add_sentence(std::string& text, const std::string& sentence) {
 
 }  // namespace
 
-Explanation tell_moves(const Outcome& outcome, const scenario::Resolved& /*settings*/,
+Explanation tell_moves(const harness::Outcome& outcome, const scenario::Resolved& /*settings*/,
                        const properties::Violation& violation) {
     std::vector<MoveNote> notes = notes_until(outcome, violation.at);
     // The judge's last note has what it knows about the cause.
@@ -87,7 +87,8 @@ Explanation tell_moves(const Outcome& outcome, const scenario::Resolved& /*setti
     const std::string_view harm = harm_of(violation, true);
     out.harm = harm.empty() ? violation.evidence : harm;
     if (!harm.empty())
-        out.cause = fmt::format("At {}, {}.", seconds_text(violation.at.ns), violation.evidence);
+        out.cause =
+            fmt::format("At {}, {}.", text::seconds_text(violation.at.ns), violation.evidence);
     add_sentence(out.cause, facts);
     if (words != nullptr) out.looks_like = words->looks_like;
     add_sentence(out.cause, words != nullptr ? fmt::format("It looks like {}.", out.looks_like)
@@ -105,10 +106,11 @@ Explanation tell_moves(const Outcome& outcome, const scenario::Resolved& /*setti
     return out;
 }
 
-Explanation tell_last_moves(const Outcome& outcome, const scenario::Resolved& /*settings*/) {
+Explanation tell_last_moves(const harness::Outcome& outcome,
+                            const scenario::Resolved& /*settings*/) {
     const sim::SimTime end = sim::SimTime{} + outcome.simulated;
     std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
-    const bool crashed = outcome.end == End::Crashed && !notes.empty();
+    const bool crashed = outcome.end == harness::End::Crashed && !notes.empty();
     if (crashed) notes.back().step.decisive = true;
     Explanation out = story_of(end, notes, outcome.of_assertion);
     out.harm = crashed ? "a process crashes, and serves no lock until it starts again"
@@ -122,7 +124,7 @@ Explanation tell_last_moves(const Outcome& outcome, const scenario::Resolved& /*
     return out;
 }
 
-void add_faults_of_moves(Explanation& told, const Outcome& outcome,
+void add_faults_of_moves(Explanation& told, const harness::Outcome& outcome,
                          const scenario::Resolved& settings, bool is_minimal) {
     using enum scenario::Move::Kind;
     constexpr std::array<std::pair<scenario::Move::Kind, std::string_view>, 23> words{
@@ -149,7 +151,7 @@ void add_faults_of_moves(Explanation& told, const Outcome& outcome,
          {Takeover, "a future in which a holder is cut off"},
          {Healing, "a future in which all faults end"},
          {Twin, "a future in which all servers restart"}}};
-    const std::vector<scenario::Move> moves = services::adversary::moves_of(settings);
+    const std::vector<scenario::Move> moves = adversary::moves_of(settings);
     std::vector<std::string> faults;
     for (const auto& [kind, text] : words)
         if (std::ranges::count(moves, kind, &scenario::Move::kind) > 0) faults.emplace_back(text);
@@ -164,4 +166,4 @@ void add_faults_of_moves(Explanation& told, const Outcome& outcome,
     if (is_calm) add_sentence(told.cause, "It needs no fault.");
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

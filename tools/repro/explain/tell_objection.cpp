@@ -8,13 +8,13 @@
 #include <string>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Two judges may object at the same instant.
 Place note_of_objection(const Telling& t) {
     for (Place place = 0; place < t.log.size(); ++place) {
-        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
         if (line != nullptr && line->tells(t.violation) && t.log.time(place) == t.violation.at)
             return place;
     }
@@ -35,7 +35,7 @@ void tell_objection(Telling& t) {
     const std::string name = process ? t.name(process) : "the service";
     const properties::ViolationKind* kind = find_kind(t.violation);
     const std::string_view bug = kind != nullptr ? kind->looks_like : "";
-    if (std::get<MessageLine>(t.log.at(note).what).note != world::NoteKind::Breach)
+    if (std::get<harness::MessageLine>(t.log.at(note).what).note != world::NoteKind::Breach)
         t.pivot = fmt::format("The check ran in {}, but the bug can be in any process", name);
     else if (bug.empty())
         t.looks_like = fmt::format("a bug in the code that {} runs", name);
@@ -45,15 +45,15 @@ void tell_objection(Telling& t) {
     constexpr std::size_t most_steps_before = 5;
     std::size_t shown = 0;
     for (Place place = note; place-- > 0 && shown < most_steps_before;) {
-        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
         if (t.log.process(place) != process || (line != nullptr && !line->is_note)) continue;
         // The client for etcd notes each message in words.
         if (t.settings.service == "etcd" &&
-            std::holds_alternative<MessageTaken>(t.log.at(place).what))
+            std::holds_alternative<harness::MessageTaken>(t.log.at(place).what))
             continue;
         t.step(place, Rank::Linked);
         ++shown;
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

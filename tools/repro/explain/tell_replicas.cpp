@@ -7,13 +7,13 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Adds the message that the server handled last, if it came from a server.
 void show_trigger(Telling& t, sim::ProcessId server) {
     for (Place place = t.at + 1; place-- > 0;) {
-        const auto* taken = std::get_if<MessageTaken>(&t.log.at(place).what);
+        const auto* taken = std::get_if<harness::MessageTaken>(&t.log.at(place).what);
         if (taken != nullptr && t.log.process(place) == server &&
             taken->from.value <= t.settings.servers.size())
             return t.step(place, Rank::Needed);
@@ -115,7 +115,7 @@ void tell_wrong_order(Telling& t, sim::ProcessId server) {
 void tell_shutdown(Telling& t, sim::ProcessId server) {
     // The violation is no event. The story ends with the server's note about it.
     for (Place place = t.log.last_by(t.violation.at) + 1; place-- > 0;) {
-        const auto* note = std::get_if<MessageLine>(&t.log.at(place).what);
+        const auto* note = std::get_if<harness::MessageLine>(&t.log.at(place).what);
         if (note == nullptr || !note->is_note || t.log.process(place) != server) continue;
         t.steps.clear();
         t.at = place;
@@ -213,4 +213,4 @@ bool tell_replica_kind(Telling& t) {
     return true;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

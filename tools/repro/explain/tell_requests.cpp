@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Adds the client's last requests before `end`. Returns the place of the very last.
@@ -28,7 +28,7 @@ void show_first_removals(Telling& t) {
         if (!t.focus.tokens.contains(hold.token) || t.log.eviction(hold.freed).empty()) continue;
         t.step(hold.freed, Rank::Needed);
         for (Place place = hold.granted; place < std::min(hold.freed, t.at); ++place) {
-            const MessageLine* note = t.log.note(place, world::NoteKind::Erased);
+            const harness::MessageLine* note = t.log.note(place, world::NoteKind::Erased);
             if (note == nullptr || !note->about.has(hold.token)) continue;
             t.step(place, Rank::Needed);
             add_fact(t, fmt::format("At {}, {} {}.", t.words.when(place), t.words.who(place),
@@ -64,4 +64,4 @@ void tell_requests(Telling& t) {
     t.decide(last);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -10,7 +10,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Returns where the client last sent a renewal, or else where the session was opened.
@@ -191,4 +191,4 @@ void tell_facts(Telling& t) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 bool elected_between(const Telling& t, Place from, Place to) {
@@ -128,9 +128,9 @@ void tell_snapshot(Telling& t, sim::ProcessId server, Place from) {
 }
 
 /// Returns where the server made the record that recovery refuses with this note, or `nowhere`.
-Place refused_record(const Telling& t, sim::ProcessId server, const MessageLine& refusal) {
+Place refused_record(const Telling& t, sim::ProcessId server, const harness::MessageLine& refusal) {
     for (Place place = t.at; place-- > 0;) {
-        const MessageLine* note = t.log.note(place, world::NoteKind::BadRecord);
+        const harness::MessageLine* note = t.log.note(place, world::NoteKind::BadRecord);
         if (note != nullptr && t.log.process(place) == server && note->topic == refusal.topic)
             return place;
     }
@@ -141,7 +141,7 @@ Place refused_record(const Telling& t, sim::ProcessId server, const MessageLine&
 void tell_refusal(Telling& t, sim::ProcessId server, bool restarted) {
     t.broke = t.harm = fmt::format("{} {} start again: its recovery refuses its log file",
                                    t.name(server), restarted ? "cannot" : "could not");
-    if (const MessageLine* note = t.log.note(t.at - 1, world::NoteKind::Refusal)) {
+    if (const harness::MessageLine* note = t.log.note(t.at - 1, world::NoteKind::Refusal)) {
         t.step(t.at - 1, Rank::Needed);
         t.pivot = fmt::format("{} {}. ", t.name(server), note->text);
         if (const Place made = refused_record(t, server, *note); made != nowhere) {
@@ -417,4 +417,4 @@ void tell_quorum(Telling& t) {
     tell_missing_copies(t, answered->applied);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Shows the votes of other servers for the successor. Returns the last one, or `nowhere`.
@@ -78,4 +78,4 @@ void tell_successor(Telling& t, const Causality& causes) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -3,7 +3,7 @@
 #include "core/base/in_seconds.hpp"
 #include "tools/repro/explain/telling.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using properties::PropertyId;
@@ -157,4 +157,4 @@ void tell_timing(Telling& t) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

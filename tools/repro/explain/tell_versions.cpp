@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 struct VersionsAt {
@@ -47,7 +47,7 @@ VersionsAt versions_at(const Chronicle& log, const scenario::Resolved& settings,
 Place last_misreading(const Chronicle& log, const Explanation& out, sim::ProcessId process) {
     std::pair<int, Place> best(0, nowhere);
     for (Place place = 0; place < log.size() && log.time(place) <= out.at; ++place) {
-        const auto* note = std::get_if<MessageLine>(&log.at(place).what);
+        const auto* note = std::get_if<harness::MessageLine>(&log.at(place).what);
         if (note != nullptr && note->note == world::NoteKind::Objection)
             best = std::max(best, {1, place});
         if (note != nullptr && note->note == world::NoteKind::Misreading)
@@ -81,4 +81,4 @@ void tell_versions(const Chronicle& log, const Phrases& words, const scenario::R
     out.looks_like.clear();
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// If two versions had run before the failure, the code that fails may be right. Then this sets the
 /// cause to `facts`, followed by what was misread, and by each process's version at the decisive
@@ -14,4 +14,4 @@ namespace lockstep::harness {
 void tell_versions(const Chronicle& log, const Phrases& words, const scenario::Resolved& settings,
                    const std::string& facts, Explanation& out);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

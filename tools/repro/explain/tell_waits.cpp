@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Returns the last request of a client that the evidence names, or of any client if it names none.
@@ -69,10 +69,10 @@ Reserve reserve_of(const Telling& t) {
         reserve.leases = system->keeps_leases;
         reserve.retry = system->lock_delay_retry;
     }
-    const ServiceEntry* service = find_service(t.settings.service);
+    const harness::ServiceEntry* service = harness::find_service(t.settings.service);
     if (service == nullptr) return reserve;
     const world::ServiceFace& face = service->face;
-    if (uses_key(face, "lease.lock_delay")) reserve.lock_delay = t.settings.lock_delay;
+    if (harness::uses_key(face, "lease.lock_delay")) reserve.lock_delay = t.settings.lock_delay;
     const auto alias = std::ranges::find(face.aliases, "lease.lock_delay", &world::KeyAlias::key);
     if (alias == face.aliases.end()) return reserve;
     for (const world::SettingFace& setting : face.settings)
@@ -184,4 +184,4 @@ void blame_wait(Telling& t) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

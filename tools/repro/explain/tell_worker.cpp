@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
-Place place_of_note(const Chronicle& log, const WorkerFailure::Note& note) {
+Place place_of_note(const Chronicle& log, const harness::WorkerFailure::Note& note) {
     for (Place place = log.last_by(note.at) + 1; place-- > 0;) {
         if (log.time(place) != note.at) break;
-        const auto* line = std::get_if<MessageLine>(&log.at(place).what);
+        const auto* line = std::get_if<harness::MessageLine>(&log.at(place).what);
         if (line != nullptr && log.process(place) == note.process && line->text == note.text)
             return place;
     }
@@ -18,7 +18,7 @@ Place place_of_note(const Chronicle& log, const WorkerFailure::Note& note) {
 }
 
 /// If the note tells of a lost lock, returns the client's own report of that.
-Place place_of_loss(const Chronicle& log, Place of_note, const WorkerFailure::Note& note) {
+Place place_of_loss(const Chronicle& log, Place of_note, const harness::WorkerFailure::Note& note) {
     if (!note.tells_loss) return nowhere;
     for (Place place = of_note; place-- > 0;) {
         if (log.time(place) != note.at) break;
@@ -45,17 +45,17 @@ Place show_last_hold(Telling& t, Place before) {
 
 }  // namespace
 
-const WorkerFailure* tell_worker(Telling& t) {
-    const std::vector<WorkerFailure>& all = t.log.outcome().worker_failures;
+const harness::WorkerFailure* tell_worker(Telling& t) {
+    const std::vector<harness::WorkerFailure>& all = t.log.outcome().worker_failures;
     const auto failure = std::ranges::find_if(
-        all, [&](const WorkerFailure& one) { return one.explains(t.violation); });
+        all, [&](const harness::WorkerFailure& one) { return one.explains(t.violation); });
     if (failure == all.end()) return nullptr;
     const Place last = place_of_note(t.log, failure->notes.back());
     if (last == nowhere) return nullptr;
     t.at = last;
     t.by_event = true;
     Place first = last;
-    for (const WorkerFailure::Note& note : failure->notes) {
+    for (const harness::WorkerFailure::Note& note : failure->notes) {
         const Place place = place_of_note(t.log, note);
         if (place == nowhere) continue;
         if (const Place loss = place_of_loss(t.log, place, note); loss != nowhere)
@@ -69,4 +69,4 @@ const WorkerFailure* tell_worker(Telling& t) {
     return &*failure;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

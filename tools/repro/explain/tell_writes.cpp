@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Returns the lock that guards the resource, or an empty id if the process is not a resource.
@@ -83,7 +83,7 @@ bool blame_slow_clock(Telling& t, const HoldTale& hold, Place asked) {
             "{}'s clock {}. So its check at {} still said that it held {}, {} after the service "
             "had "
             "taken the lock away.",
-            t.name(hold.worker), stops ? "stood still" : "ran " + rate_words(fault.ppm),
+            t.name(hold.worker), stops ? "stood still" : "ran " + harness::rate_words(fault.ppm),
             t.words.when(asked), t.words.lock(hold.lock), t.words.between(hold.freed, asked));
         t.looks_like = why_accepted(t);
         t.decide(span.from);
@@ -526,4 +526,4 @@ void tell_stale_write(Telling& t) {
     if (!StaleWrite(t).tell() && !tell_repeated_call(t)) tell_evidence(t);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

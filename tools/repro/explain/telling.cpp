@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// True for faults that cause an event of their own. That event tells the reader more.
@@ -90,4 +90,4 @@ void Telling::elections(Place from, Place to, Rank rank) {
         if (from <= leader.from && leader.from <= to) step(leader.from, rank);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

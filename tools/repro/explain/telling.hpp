@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// How much a reader needs a step to understand the failure. A story has room for ten steps.
 enum class Rank : std::uint8_t {
@@ -153,7 +153,7 @@ void tell_timing(Telling& telling);       ///< TIME-x
 void tell_effort(Telling& telling);       ///< COST-x, AVAIL-2 to AVAIL-4
 void tell_objection(Telling& telling);    ///< AUDIT-1, HTTP-1, OWN-1
 /// Explains the violation if a user's worker caused it. Otherwise returns null.
-const WorkerFailure* tell_worker(Telling& telling);
+const harness::WorkerFailure* tell_worker(Telling& telling);
 /// Explains a violation from its evidence alone. Used for all other properties, and when a family's
 /// function finds nothing to tell.
 void tell_evidence(Telling& telling);
@@ -162,4 +162,4 @@ void tell_evidence(Telling& telling);
 /// written after they had lost the lock.
 std::string fencing_of(const Telling& telling, const std::vector<const HoldTale*>& stale);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,12 +8,12 @@
 #include <algorithm>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Of Lockstep's models, only Redis expires locks by the wall clock. A user's service may do so.
 bool may_use_wall_clock(const scenario::Resolved& settings) {
-    const ServiceEntry* service = find_service(settings.service);
+    const harness::ServiceEntry* service = harness::find_service(settings.service);
     if (service == nullptr || service->built_in_as.empty()) return true;
     const bool monotonic = std::ranges::any_of(settings.service_settings, [](const auto& set) {
         return set.first == "monotonic_expiry" && set.second == "true";
@@ -87,7 +87,7 @@ bool should_still_last(const Telling& t, const HoldTale& hold, Place by) {
 bool blame_erased_lease(Telling& t, const HoldTale& hold, Place by) {
     Place sent = nowhere;
     for (Place erased = 0; erased < by; ++erased) {
-        const MessageLine* note = t.log.note(erased, world::NoteKind::Erased);
+        const harness::MessageLine* note = t.log.note(erased, world::NoteKind::Erased);
         if (note == nullptr || !note->about.has(hold.lock)) continue;
         if (!t.is_server(t.log.process(erased))) sent = erased;
         if (!note->about.has(hold.session) || sent == nowhere ||
@@ -153,10 +153,10 @@ const SpanTale* forgetful_restart(const Telling& t, const HoldTale& hold, Place 
 bool blame_restore(Telling& t, const HoldTale& hold, Place by) {
     if (hold.freed < by) return false;
     const Duration lost =
-        std::min(rules_of(t.settings.service).lost_at(t.settings), t.settings.faults_for);
+        std::min(harness::rules_of(t.settings.service).lost_at(t.settings), t.settings.faults_for);
     if (lost == Duration()) return false;
     for (Place place = 0; place < by; ++place) {
-        const MessageLine* line = t.log.note(place, world::NoteKind::Milestone);
+        const harness::MessageLine* line = t.log.note(place, world::NoteKind::Milestone);
         if (line == nullptr || t.log.time(place) < sim::SimTime() + lost) continue;
         if (place < hold.granted) return false;
         t.pivot = fmt::format(
@@ -318,7 +318,7 @@ Place server_clock_jump(const Telling& t, Place from, Place to) {
 
 std::string last_note(Telling& t, sim::ProcessId client, Place from, Place to) {
     for (Place place = to; place-- > from;) {
-        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
         const sim::ProcessId author = t.log.process(place);
         if (line == nullptr || !line->is_note || line->note == world::NoteKind::Erased ||
             (author != client && !t.is_server(author)))
@@ -395,4 +395,4 @@ bool blame_unnoticed_loss(Telling& t, const HoldTale& hold, const HoldTale& next
            blame_failover(t, hold, by) || blame_missing_deadline(t, hold, by);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

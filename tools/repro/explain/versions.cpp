@@ -9,21 +9,22 @@
 #include <optional>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 bool is_upgrade(const scenario::Resolved& settings) {
-    return is_own_service(settings.service) && world::upgrade.in(settings) != world::Upgrade::None;
+    return harness::is_own_service(settings.service) &&
+           world::upgrade.in(settings) != world::Upgrade::None;
 }
 
 }  // namespace
 
-std::string versions_of(const Outcome& outcome, const scenario::Resolved& settings,
+std::string versions_of(const harness::Outcome& outcome, const scenario::Resolved& settings,
                         sim::ProcessId server) {
     if (!is_upgrade(settings) || server.value > settings.servers.size()) return "";
     std::string text;
     std::optional<bool> was_old;
-    for (const LoggedEvent& logged : outcome.log) {
+    for (const harness::LoggedEvent& logged : outcome.log) {
         const auto* event = std::get_if<sim::WorldEvent>(&logged.what);
         if (logged.process != server || event == nullptr ||
             !std::holds_alternative<sim::ProcessStarted>(*event))
@@ -33,13 +34,13 @@ std::string versions_of(const Outcome& outcome, const scenario::Resolved& settin
         if (!was_old)
             text = name;
         else if (was_old != is_old)
-            text += fmt::format(", {} from {} s", name, seconds_text(logged.at.ns));
+            text += fmt::format(", {} from {} s", name, text::seconds_text(logged.at.ns));
         was_old = is_old;
     }
     return text;
 }
 
-bool has_client_version(const Outcome& outcome, const scenario::Resolved& settings,
+bool has_client_version(const harness::Outcome& outcome, const scenario::Resolved& settings,
                         sim::ProcessId process) {
     const auto is_real = [](const auto& setting) {
         return setting.first == "client" &&
@@ -52,7 +53,7 @@ bool has_client_version(const Outcome& outcome, const scenario::Resolved& settin
                0;
 }
 
-std::string versions_text(const Outcome& outcome, const scenario::Resolved& settings) {
+std::string versions_text(const harness::Outcome& outcome, const scenario::Resolved& settings) {
     if (!is_upgrade(settings)) return "";
     if (world::versions.in(settings) == world::Versions::New)
         return "All servers run the new version, and restart as in an upgrade.";
@@ -63,4 +64,4 @@ std::string versions_text(const Outcome& outcome, const scenario::Resolved& sett
     return text;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -4,7 +4,7 @@
 #include "scenarios/format/versions.hpp"
 #include "tools/repro/checksum.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 bool has_former_checksum(std::string_view text, const scenario::Scenario& written,
                          std::uint64_t checksum) {
@@ -19,4 +19,4 @@ bool has_former_checksum(std::string_view text, const scenario::Scenario& writte
     return fits(text) || fits(scenario::to_toml(written));
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

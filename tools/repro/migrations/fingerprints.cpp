@@ -10,7 +10,7 @@
 #include <sstream>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Version 0.1.0 left out all later words of a sentence.
@@ -43,7 +43,7 @@ std::string main_clause(std::string_view sentence) {
 
 /// Returns "client", "server" or "resource" for the name of a process, and "lock" for the name of a
 /// lock. Returns an empty string for any other word.
-std::string_view part_of(const Outcome& outcome, std::string_view word) {
+std::string_view part_of(const harness::Outcome& outcome, std::string_view word) {
     for (std::size_t i = 0; i < outcome.process_names.size(); ++i)
         if (outcome.process_names[i] == word && i < outcome.process_kinds.size())
             return properties::to_string(outcome.process_kinds[i]);
@@ -57,7 +57,7 @@ bool is_hash(std::string_view word) {
 
 class Normaliser {
 public:
-    explicit Normaliser(const Outcome& outcome) : outcome_(outcome) {}
+    explicit Normaliser(const harness::Outcome& outcome) : outcome_(outcome) {}
 
     void word(std::string_view word) {
         while (!word.empty() && !is_letter(word.front()) && !is_digit(word.front()))
@@ -89,7 +89,7 @@ private:
         if (words_.empty() || words_.back() != plain) words_.push_back(std::move(plain));
     }
 
-    const Outcome& outcome_;
+    const harness::Outcome& outcome_;
     std::vector<std::string> words_;
     bool after_number_ = false;
 };
@@ -131,7 +131,7 @@ bool fits_pattern(const std::string& pattern, const std::string& kind) {
 
 }  // namespace
 
-std::string kind_from_words(const Outcome& outcome, std::string_view evidence) {
+std::string kind_from_words(const harness::Outcome& outcome, std::string_view evidence) {
     const std::string clause = main_clause(evidence);
     Normaliser normaliser(outcome);
     std::string_view rest = clause;
@@ -140,7 +140,7 @@ std::string kind_from_words(const Outcome& outcome, std::string_view evidence) {
         normaliser.word(rest.substr(0, end));
         rest.remove_prefix(std::min(end + 1, rest.size()));
     }
-    const std::string kind = dashed(normaliser.text());
+    const std::string kind = harness::dashed(normaliser.text());
     return kind.empty() ? "violated" : kind;
 }
 
@@ -174,4 +174,4 @@ bool was_split_into(std::optional<properties::PropertyId> property, std::string_
            found.starts_with("crashed-" + std::string(named.substr(fatal.size())) + "-in-");
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -9,7 +9,7 @@
 #include <vector>
 
 /// For the shrinkers only: removes things from a scenario and makes it simpler.
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 using scenario::Scenario;
 
@@ -64,4 +64,4 @@ void with_simpler_faults(Candidates& to);
 void with_plainer_settings(Candidates& to);
 void with_simpler_numbers(Candidates& to);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// The order in which changes are told. Other keys only give the size and the length of the run.
@@ -59,7 +59,7 @@ std::string value_in(const Scenario& scenario, const std::string& key) {
     // A scenario leaves these out while they are zero.
     if (key == "cluster.message_cost") return "0s";
     if (key == "cluster.age") return "0";
-    if (const ServiceEntry* service = find_service(scenario.service))
+    if (const harness::ServiceEntry* service = harness::find_service(scenario.service))
         for (const world::SettingFace& setting : service->face.settings)
             if (key == std::string(service_table) + setting.name) return setting.by_default;
     return "its default";
@@ -78,7 +78,8 @@ std::vector<scenario::Field> told_settings(const Shrunk& shrunk) {
     for (const std::string& name : shrunk.engine_settings)
         untold.insert(std::string(service_table) + name);
     for (const Scenario* one : {&shrunk.original, &shrunk.scenario})
-        for (const UnusedSetting& unused : unused_settings(*one, {})) untold.insert(unused.key);
+        for (const harness::UnusedSetting& unused : harness::unused_settings(*one, {}))
+            untold.insert(unused.key);
     std::vector<scenario::Field> told = scenario::fields(shrunk.original);
     std::erase_if(told, [&](const scenario::Field& field) {
         return untold.contains(field.key) || place_among_told(field.key) == told_keys.size();
@@ -144,7 +145,7 @@ std::string dropped_violations(const Shrunk& shrunk) {
         if (violation.id == shrunk.fingerprint.property || (now != reports.end() && now->first))
             continue;
         const std::string code(properties::code_of(violation.id));
-        const std::string name = failure_name(violation.id, violation.kind);
+        const std::string name = harness::failure_name(violation.id, violation.kind);
         names.push_back(name.ends_with(code) ? code : fmt::format("{} ({})", code, name));
     }
     if (names.empty()) return "";
@@ -152,4 +153,4 @@ std::string dropped_violations(const Shrunk& shrunk) {
                        joined(names));
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

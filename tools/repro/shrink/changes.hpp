@@ -6,7 +6,7 @@
 #include <vector>
 
 /// How a shrunk run differs from the user's run, besides its size and its faults.
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Texts such as "lease.ttl 15s to 10s". Keys without an effect are left out.
 struct ChangedSettings {
@@ -29,4 +29,4 @@ std::vector<UnusualSetting> unusual_settings(const Shrunk& shrunk);
 /// Names the violations of the original run that the shrunk run does not have. May be empty.
 std::string dropped_violations(const Shrunk& shrunk);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -1,6 +1,6 @@
 #include "tools/repro/shrink/end_promises.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 bool leaves_time_for(std::string_view kind, const scenario::Scenario& from,
                      const scenario::Scenario& to) {
@@ -10,4 +10,4 @@ bool leaves_time_for(std::string_view kind, const scenario::Scenario& from,
            to.workload.think == from.workload.think;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// The beginning of the kind of each violation of a promise about the end of a run.
 inline constexpr std::string_view at_end_kind = "at-end-";
@@ -13,4 +13,4 @@ inline constexpr std::string_view at_end_kind = "at-end-";
 bool leaves_time_for(std::string_view kind, const scenario::Scenario& from,
                      const scenario::Scenario& to);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using sim::Fault;
@@ -67,7 +67,7 @@ void on_one_alone(Weaker& weaker, const Scenario& scenario, FaultKind kind) {
     const Fault& fault = weaker.fault();
     std::vector<std::string> members;
     if (fault.aim.name == "servers" || fault.aim.name == sim::zone_of_leader)
-        members = servers_of(scenario);
+        members = harness::servers_of(scenario);
     if (fault.aim.name == "clients") members = scenario::client_names(scenario);
     if (fault.aim.name == "resources") members = scenario::resource_names(scenario);
     const auto zones = scenario::zone_members(scenario);
@@ -163,4 +163,4 @@ void with_simpler_faults(Candidates& to) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

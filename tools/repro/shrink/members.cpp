@@ -11,13 +11,13 @@
 #include <numeric>
 #include <string_view>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 std::vector<std::string> names_of(const Scenario& scenario, Member member) {
     switch (member) {
         case Member::Server:
-            return servers_of(scenario);
+            return harness::servers_of(scenario);
         case Member::Client:
             return scenario::client_names(scenario);
         case Member::Lock:
@@ -126,11 +126,11 @@ void fewer(Candidates& to, Member member) {
         if (n < least || n + 1 >= count) return;  // the loop below removes single members
         if (member != Member::Server)
             return to.offer(with_only(origin, member, first_positions(n)),
-                            counted(n, word_of(member)));
+                            text::counted(n, word_of(member)));
         Scenario changed = origin;
         for (std::uint32_t left = count; left > n; --left)
             changed = without_member(changed, member, left - 1);
-        to.offer(std::move(changed), counted(n, word_of(member)));
+        to.offer(std::move(changed), text::counted(n, word_of(member)));
     };
     down_to(1);
     down_to(2);
@@ -142,7 +142,7 @@ void fewer(Candidates& to, Member member) {
     for (std::uint32_t i = 0; i < std::min(count, most_asked); ++i) {
         const std::uint32_t position = count - 1 - i;
         to.offer(without_member(origin, member, position),
-                 fmt::format("{}, without {}", counted(count - 1, word_of(member)),
+                 fmt::format("{}, without {}", text::counted(count - 1, word_of(member)),
                              position < names.size() ? names[position] : "the last"),
                  true);
     }
@@ -151,7 +151,7 @@ void fewer(Candidates& to, Member member) {
 void fewer_sessions(Candidates& to) {
     const std::uint32_t sessions = to.origin().cluster.sessions;
     const auto down_to = [&](std::uint32_t n, bool removal) {
-        to.offer(with_sessions(to.origin(), n), counted(n, "session"), removal);
+        to.offer(with_sessions(to.origin(), n), text::counted(n, "session"), removal);
     };
     if (sessions <= 1) return;
     // A story is easier to follow if each worker has a process of its own.
@@ -160,7 +160,7 @@ void fewer_sessions(Candidates& to) {
         workers <= few_workers) {
         Scenario apart = with_sessions(to.origin(), 1);
         apart.cluster.clients = workers;
-        to.offer(std::move(apart), counted(workers, "client") + " with one session each");
+        to.offer(std::move(apart), text::counted(workers, "client") + " with one session each");
     }
     if (sessions > 2) down_to(1, false);
     if (sessions / 2 > 1 && sessions / 2 < sessions - 1) down_to(sessions / 2, false);
@@ -263,4 +263,4 @@ void with_shorter_horizon(Candidates& to) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -15,7 +15,7 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using scenario::Move;
@@ -76,7 +76,7 @@ void with_smaller_cluster(Candidates& to) {
     for (const auto& [name, value] : to.origin().service_settings) {
         Scenario changed = to.origin();
         std::erase(changed.service_settings, std::pair(name, value));
-        if (name != scenario::moves_setting && name != services::adversary::layer.name)
+        if (name != scenario::moves_setting && name != adversary::layer.name)
             to.offer(std::move(changed), name + " as by default");
     }
 }
@@ -88,7 +88,7 @@ class Search::MoveList {
 public:
     explicit MoveList(Search& search)
         : search_(search),
-          moves_(services::adversary::moves_of(harness::resolve(search.current_, search.seed_))),
+          moves_(adversary::moves_of(harness::resolve(search.current_, search.seed_))),
           prng_(search.seed_) {
         search.current_ = with_moves(search.current_, moves_);
     }
@@ -180,4 +180,4 @@ void Search::shrink_moves() {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -4,7 +4,7 @@
 #include "core/base/format.hpp"
 #include "tools/repro/shrink/candidates.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 void plainer_operation(Candidates& to, std::size_t i) {
@@ -65,4 +65,4 @@ void with_simpler_operations(Candidates& to) {
     for (std::size_t i = 0; i < to.origin().operations.size(); ++i) plainer_operation(to, i);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -1,6 +1,6 @@
 #include "tools/repro/shrink/search.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 std::vector<Candidate> Search::offers_of(Stage stage) const {
     Candidates candidates(current_, is_valid_);
@@ -40,4 +40,4 @@ bool Search::try_other_seeds(std::span<const Stage> stages, std::uint64_t seeds)
     return false;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Offers candidates of one kind.
 using Stage = void (*)(Candidates&);
@@ -47,4 +47,4 @@ private:
     std::vector<Candidate> offers_of(Stage stage) const;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

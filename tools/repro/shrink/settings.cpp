@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using scenario::DurationRange;
@@ -245,4 +245,4 @@ void with_simpler_numbers(Candidates& to) {
         Simpler::Default);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

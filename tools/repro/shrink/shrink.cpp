@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -65,11 +65,11 @@ Duration rounded_up(Duration d, Duration unit) {
 /// survives.
 Duration time_survived(const Scenario& scenario, std::uint64_t seed,
                        const std::function<bool()>& stop) {
-    RunOptions options;
+    harness::RunOptions options;
     options.stop = stop;
     const auto survives = [&](std::int64_t ms) {
         options.until = sim::SimTime{} + milliseconds(ms);
-        return run_isolated(scenario, seed, options).end == End::Cut;
+        return harness::run_isolated(scenario, seed, options).end == harness::End::Cut;
     };
     std::int64_t alive = 0;
     std::int64_t dead = 1'000;
@@ -88,7 +88,7 @@ bool has_crash_at(const Scenario& scenario, sim::SimTime at) {
     });
 }
 
-std::optional<sim::SimTime> two_holders_at(const Outcome& outcome) {
+std::optional<sim::SimTime> two_holders_at(const harness::Outcome& outcome) {
     for (const properties::Report& report : outcome.reports)
         if (report.id == properties::PropertyId::Belief1 &&
             report.verdict == properties::Verdict::Violated && report.first)
@@ -125,7 +125,7 @@ public:
 
 protected:
     /// Makes `current_` as small as possible. `first` is its run, and `result` has its violations.
-    virtual void reduce(const Outcome& first, Shrunk& result) = 0;
+    virtual void reduce(const harness::Outcome& first, Shrunk& result) = 0;
     virtual ScenarioSize size() const {
         return {sim::count_whole_faults(current_.faults), current_.cluster.servers,
                 current_.cluster.clients, current_.cluster.locks, since_start(failed_)};
@@ -135,10 +135,10 @@ protected:
         return (options_.budget.count() > 0 && elapsed() >= options_.budget) ||
                tried_ >= options_.most_tries || (options_.stop && options_.stop());
     }
-    std::chrono::milliseconds elapsed() const { return time_since(begun_); }
-    RunOptions limits(bool to_its_end) const;
-    Outcome run(bool to_its_end);
-    std::optional<sim::SimTime> failure_time(const Outcome& outcome) const;
+    std::chrono::milliseconds elapsed() const { return harness::time_since(begun_); }
+    harness::RunOptions limits(bool to_its_end) const;
+    harness::Outcome run(bool to_its_end);
+    std::optional<sim::SimTime> failure_time(const harness::Outcome& outcome) const;
     std::optional<FailureTimes> judge(const Trial& trial, bool to_its_end) const;
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials) override {
         return take_first(trials, false);
@@ -177,8 +177,8 @@ public:
     using Shrinker::Shrinker;
 
 private:
-    void reduce(const Outcome& first, Shrunk& result) override;
-    void try_small_worlds(const Outcome& first);
+    void reduce(const harness::Outcome& first, Shrunk& result) override;
+    void try_small_worlds(const harness::Outcome& first);
     void keep_lost_grant();
     void drop_all_faults();
     void cut_to_failure();
@@ -191,18 +191,15 @@ public:
     using Shrinker::Shrinker;
 
 private:
-    void reduce(const Outcome& /*first*/, Shrunk& result) override {
-        result.engine_settings = {scenario::moves_setting,
-                                  services::adversary::layer.name,
-                                  services::adversary::length.name,
-                                  services::adversary::coups.name,
-                                  services::adversary::lost_changes.name,
-                                  services::adversary::what_ifs.name};
+    void reduce(const harness::Outcome& /*first*/, Shrunk& result) override {
+        result.engine_settings = {scenario::moves_setting,      adversary::layer.name,
+                                  adversary::length.name,       adversary::coups.name,
+                                  adversary::lost_changes.name, adversary::what_ifs.name};
         shrink_moves();
     }
     ScenarioSize size() const override {
         ScenarioSize all = Shrinker::size();
-        all.moves = services::adversary::moves_of(harness::resolve(current_, 1)).size();
+        all.moves = adversary::moves_of(harness::resolve(current_, 1)).size();
         return all;
     }
 };
@@ -211,7 +208,7 @@ private:
 ///
 /// If `keeps_two_holders_` is set, the run must also have two clients that hold the same lock. The
 /// result is then the later of the two times: the failure, or the second holder's arrival.
-std::optional<sim::SimTime> Shrinker::failure_time(const Outcome& outcome) const {
+std::optional<sim::SimTime> Shrinker::failure_time(const harness::Outcome& outcome) const {
     const auto failed =
         (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);
     if (!failed || !keeps_two_holders_) return failed;
@@ -219,25 +216,26 @@ std::optional<sim::SimTime> Shrinker::failure_time(const Outcome& outcome) const
     return overlap ? std::max(failed, overlap) : std::nullopt;
 }
 
-RunOptions Shrinker::limits(bool to_its_end) const {
-    RunOptions run_options;
+harness::RunOptions Shrinker::limits(bool to_its_end) const {
+    harness::RunOptions run_options;
     run_options.step_limit = step_limit_;
     if (!to_its_end && seen_on_the_way_) run_options.until = failed_ + patience;
     return run_options;
 }
 
 /// Runs the current scenario, even if the budget is used up.
-Outcome Shrinker::run(bool to_its_end) {
+harness::Outcome Shrinker::run(bool to_its_end) {
     ++tried_;
-    RunOptions run_options = limits(to_its_end);
+    harness::RunOptions run_options = limits(to_its_end);
     run_options.stop = options_.stop;
-    return (why_.property ? run_with_last_results : run_isolated)(current_, seed_, run_options);
+    return (why_.property ? harness::run_with_last_results : harness::run_isolated)(current_, seed_,
+                                                                                    run_options);
 }
 
 /// Runs in the child. Returns std::nullopt unless the trial fails for the same reason.
 std::optional<FailureTimes> Shrinker::judge(const Trial& trial, bool to_its_end) const {
     const auto fails = [&](bool whole) {
-        const auto run_trial = before_bad_end_ ? run_with_last_results : harness::run;
+        const auto run_trial = before_bad_end_ ? harness::run_with_last_results : harness::run;
         return failure_time(run_trial(*trial.scenario, trial.seed, limits(whole)));
     };
     const auto failed = fails(to_its_end);
@@ -262,7 +260,7 @@ std::optional<FailureTimes> Shrinker::judge(const Trial& trial, bool to_its_end)
 
 /// Continues from the first trial that fails for the same reason, and returns its position.
 std::optional<std::size_t> Shrinker::take_first(const std::vector<Trial>& trials, bool to_its_end) {
-    Isolated<std::optional<FailureTimes>> child(
+    harness::Isolated<std::optional<FailureTimes>> child(
         [&](std::size_t i) { return judge(trials[i], to_its_end); });
     for (std::size_t i = 0; i < trials.size() && !over(); ++i) {
         if (!leaves_time_for(why_.kind, current_, *trials[i].scenario)) continue;
@@ -291,10 +289,10 @@ void Shrinker::tell() {
 /// Runs in the child. Returns when the trial loses as much as it must, or std::nullopt.
 std::optional<sim::SimTime> Shrinker::time_of_loss(const Trial& trial, sim::SimTime failed) const {
     const Scenario& scenario = *trial.scenario;
-    RunOptions logged = limits(true);
+    harness::RunOptions logged = limits(true);
     logged.keep_log = true;
     logged.until = failed + Duration{1};
-    const Outcome outcome = harness::run(scenario, trial.seed, logged);
+    const harness::Outcome outcome = harness::run(scenario, trial.seed, logged);
     const properties::Violation* violation = violation_of(outcome, why_);
     if (violation == nullptr ||
         lost_in_failover(outcome, harness::resolve(scenario, trial.seed), *violation) < must_lose_)
@@ -323,12 +321,12 @@ void FaultShrinker::keep_lost_grant() {
 }
 
 /// The times of such a world differ from the first run's, so it gets other seeds, too.
-void FaultShrinker::try_small_worlds(const Outcome& first) {
-    Outcome logged;
+void FaultShrinker::try_small_worlds(const harness::Outcome& first) {
+    harness::Outcome logged;
     Explanation told;
-    if (!is_fatal(first.end_detail)) {
+    if (!harness::is_fatal(first.end_detail)) {
         const scenario::Resolved settings = harness::resolve(current_, seed_);
-        RunOptions options = limits(true);
+        harness::RunOptions options = limits(true);
         options.keep_log = true;
         options.until = failed_ + milliseconds(1);
         logged = harness::run(current_, seed_, options);
@@ -386,7 +384,7 @@ bool FaultShrinker::one_removal_still_fails() {
 
 /// Removes violations from [[expect]] that no longer happen. Otherwise a replay would demand them.
 void Shrinker::forget_other_expectations() {
-    const Outcome outcome = run(true);
+    const harness::Outcome outcome = run(true);
     Scenario fewer = current_;
     std::erase_if(fewer.expect, [&](const scenario::Expectation& expected) {
         return std::none_of(outcome.reports.begin(), outcome.reports.end(), [&](const auto& r) {
@@ -404,7 +402,7 @@ std::vector<std::string> Shrinker::needed_settings(Shrunk shrunk, std::uint64_t 
     if (small_world_) shrunk.original = *small_world_;
     const std::vector<UnusualSetting> settings = unusual_settings(shrunk);
     constexpr std::size_t runs = 2 * seeds_for_need;
-    IsolatedJobs child([&](std::size_t job) {
+    harness::IsolatedJobs child([&](std::size_t job) {
         const UnusualSetting& setting = settings[job / runs];
         const std::uint64_t offset = job % seeds_for_need;
         if (job % runs >= seeds_for_need)
@@ -416,8 +414,8 @@ std::vector<std::string> Shrinker::needed_settings(Shrunk shrunk, std::uint64_t 
         if (options_.budget.count() > 0) limit = std::min(limit, options_.budget * 6 / 5);
         const auto stop = [&] { return elapsed() >= limit || (options_.stop && options_.stop()); };
         if (stop()) return false;
-        const Outcome outcome = child.run(job, stop);
-        return outcome.end == End::Finished && !failure_time(outcome);
+        const harness::Outcome outcome = child.run(job, stop);
+        return outcome.end == harness::End::Finished && !failure_time(outcome);
     };
     std::vector<std::string> needed;
     for (std::size_t i = 0; i < settings.size(); ++i) {
@@ -428,12 +426,12 @@ std::vector<std::string> Shrinker::needed_settings(Shrunk shrunk, std::uint64_t 
     return needed;
 }
 
-void FaultShrinker::reduce(const Outcome& first, Shrunk& result) {
+void FaultShrinker::reduce(const harness::Outcome& first, Shrunk& result) {
     const bool loses_entries = std::ranges::contains(
         result.original_violations, properties::PropertyId::Raft4, &properties::Violation::id);
     if (is_crowded(current_)) try_small_worlds(first);
     if (why_.property && loses_entries) keep_lost_grant();
-    const Outcome start = small_world_ ? run(true) : first;
+    const harness::Outcome start = small_world_ ? run(true) : first;
     keeps_two_holders_ = why_.property && can_lead_to_two_holders(*why_.property) &&
                          must_lose_ == LostInFailover::NoGrant && two_holders_at(start).has_value();
     if (keeps_two_holders_) failed_ = failure_time(start).value_or(failed_);
@@ -457,25 +455,26 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     for (const std::string& code : resolved.expected_violations)
         current_.expect.push_back({code, {}, {}});
     seed_ = seed;
-    Outcome outcome = run(true);
+    harness::Outcome outcome = run(true);
     result.original = current_;
     for (const properties::Report& report : outcome.reports)
         if (report.verdict == properties::Verdict::Violated && report.first)
             result.original_violations.push_back(*report.first);
     hangs_after_ = elapsed() * most_slower + free_time;
-    before_bad_end_ = why_.property && (outcome.end == End::Crashed || outcome.end == End::Stuck);
-    fatal_ = !why_.property && is_fatal(outcome.end_detail);
+    before_bad_end_ = why_.property &&
+                      (outcome.end == harness::End::Crashed || outcome.end == harness::End::Stuck);
+    fatal_ = !why_.property && harness::is_fatal(outcome.end_detail);
     if (fatal_) outcome.simulated = time_survived(current_, seed_, options_.stop);
     const auto failed = failure_time(outcome);
     failed_ = failed.value_or(sim::SimTime{} + outcome.simulated);
     result.before = size();
-    result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
+    result.failed_again = failed.has_value() || outcome.end == harness::End::OutOfTime;
     if (failed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
         // A run that ends its process must not be repeated in this one.
-        if (!is_fatal(outcome.end_detail) && !over())
+        if (!harness::is_fatal(outcome.end_detail) && !over())
             suspect_ = suspect_of(current_, seed_, why_, *failed,
-                                  with_messages(limits(true), outcome, *failed));
+                                  harness::with_messages(limits(true), outcome, *failed));
         suspect_shows_in_events_ =
             why_.cause && !suspect_.empty() &&
             CauseFinder(current_, seed_, limits(true)).suspect(why_) == suspect_;
@@ -483,7 +482,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
         result.minimal = !over();
         forget_other_expectations();
         outcome = why_.property && !before_bad_end_ ? harness::run(current_, seed_)
-                                                    : run_isolated(current_, seed_);
+                                                    : harness::run_isolated(current_, seed_);
         if (fatal_) failed_ = sim::SimTime{} + time_survived(current_, seed_, options_.stop);
     }
     result.scenario = current_;
@@ -502,7 +501,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
 
 Shrunk shrink(const scenario::Scenario& scenario, std::uint64_t seed, const Fingerprint& why,
               const ShrinkOptions& options) {
-    return engine_of(scenario.service).has_fault_plan
+    return harness::engine_of(scenario.service).has_fault_plan
                ? FaultShrinker(why, options).shrink(scenario, seed)
                : MoveShrinker(why, options).shrink(scenario, seed);
 }
@@ -526,4 +525,4 @@ std::string shrinking_remark(const Shrunk& shrunk) {
     return std::string("not minimal: the time limit was reached") + removed;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

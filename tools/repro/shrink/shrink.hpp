@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// The size of a failing scenario, for "38 faults to 2, 45 s to 9 s".
 struct ScenarioSize {
@@ -43,8 +43,8 @@ struct ShrinkOptions {
 struct Shrunk {
     /// The fault plan is written out; the seed decides only what is drawn during the run.
     scenario::Scenario scenario;
-    std::uint64_t seed = 1;  ///< not the first seed if another seed gave a smaller scenario
-    Outcome outcome;         ///< of the shrunk scenario, without a log
+    std::uint64_t seed = 1;    ///< not the first seed if another seed gave a smaller scenario
+    harness::Outcome outcome;  ///< of the shrunk scenario, without a log
     Fingerprint fingerprint;
     ScenarioSize before;
     ScenarioSize after;
@@ -76,4 +76,4 @@ Shrunk shrink(const scenario::Scenario& scenario, std::uint64_t seed, const Fing
 /// Says if nothing was removed or if more could be removed, and why. Otherwise returns "".
 std::string shrinking_remark(const Shrunk& shrunk);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -22,7 +22,7 @@
 #include <system_error>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 namespace fs = std::filesystem;
@@ -42,50 +42,53 @@ Error without_repro(Error error) {
 }
 
 /// Repeats the run that had this outcome, and keeps its log.
-Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const Outcome& outcome,
-                 const Fingerprint& why) {
-    const RunOptions logged = with_messages(
+harness::Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed,
+                          const harness::Outcome& outcome, const Fingerprint& why) {
+    const harness::RunOptions logged = harness::with_messages(
         {}, outcome, failed_at(outcome, why, true).value_or(sim::SimTime() + outcome.simulated));
     // A run that crashed must not be repeated in this process, which it would end.
-    return is_fatal(outcome.end_detail) ? with_crash_log(scenario, outcome, logged)
-                                        : run(scenario, seed, logged);
+    return harness::is_fatal(outcome.end_detail)
+               ? harness::with_crash_log(scenario, outcome, logged)
+               : harness::run(scenario, seed, logged);
 }
 
 /// Stores the explanation of the failure in `facts`. Set `of_repro` if `scenario` is a repro; the
 /// explanation then names every fault. Set `is_minimal` if shrinking ran to its end, so that every
 /// remaining fault is known to be needed.
-void add_story(const Outcome& outcome, const scenario::Scenario& scenario, std::uint64_t seed,
-               const Fingerprint& why, bool of_repro, bool is_minimal, FailureFacts& facts) {
+void add_story(const harness::Outcome& outcome, const scenario::Scenario& scenario,
+               std::uint64_t seed, const Fingerprint& why, bool of_repro, bool is_minimal,
+               FailureFacts& facts) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);
     facts.process_names = outcome.process_names;
     facts.ended.clear();
     facts.before_end = {};
     if (const auto* violation = violation_of(outcome, why)) {
-        facts.explanation =
-            of_repro ? explain_repro(outcome, settings, *violation, is_minimal)
-                     : explain_with_faults(scenario, outcome, *violation, StopSignals::caught);
+        facts.explanation = of_repro ? explain_repro(outcome, settings, *violation, is_minimal)
+                                     : explain_with_faults(scenario, outcome, *violation,
+                                                           harness::StopSignals::caught);
         return;
     }
-    facts.ended = outcome.end == End::Finished    ? "did not fail when it ran again"
-                  : outcome.end == End::OutOfTime ? "interrupted"
-                                                  : outcome.end_detail;
-    if (outcome.end == End::Crashed || outcome.end == End::Stuck)
+    facts.ended = outcome.end == harness::End::Finished    ? "did not fail when it ran again"
+                  : outcome.end == harness::End::OutOfTime ? "interrupted"
+                                                           : outcome.end_detail;
+    if (outcome.end == harness::End::Crashed || outcome.end == harness::End::Stuck)
         facts.before_end = of_repro ? last_steps_of_repro(outcome, settings, is_minimal)
                                     : last_steps(outcome, settings);
 }
 
 std::string shrink_command(const FailureToTell& failure) {
-    std::string out = fmt::format("{} shrink {} --seed {}", program_word(program_name()),
-                                  shell_path(failure.repeat.scenario), failure.seed);
+    std::string out =
+        fmt::format("{} shrink {} --seed {}", text::program_word(harness::program_name()),
+                    text::shell_path(failure.repeat.scenario), failure.seed);
     if (failure.why.property)
         out += fmt::format(" --property {}", properties::code_of(*failure.why.property));
-    out += set_options(failure.repeat.sets);
+    out += harness::set_options(failure.repeat.sets);
     return failure.repeat.without_config ? out + " --no-config" : out;
 }
 
 /// A repro that is shrunk again still stands for the run that came first.
 std::optional<OriginalRun> original_run(const FailureToTell& failure) {
-    const Repeat& repeat = failure.repeat;
+    const harness::Repeat& repeat = failure.repeat;
     if (repeat.scenario.empty()) return std::nullopt;
     if (!failure.scenario->repro) return OriginalRun{repeat.scenario, repeat.sets, failure.seed};
     return repeat.sets.empty() ? original_of(*failure.scenario->repro) : std::nullopt;
@@ -115,7 +118,7 @@ std::string reduction_text(const Shrunk& shrunk) {
     return remark.empty() ? text : fmt::format("{} ({})", text, remark);
 }
 
-std::optional<Fingerprint> failure_in(const Outcome& outcome,
+std::optional<Fingerprint> failure_in(const harness::Outcome& outcome,
                                       std::optional<properties::PropertyId> property) {
     for (const Fingerprint& why : fingerprints(outcome))
         if (!property || why.property == property) return why;
@@ -126,7 +129,7 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     ShrunkFailure told;
     told.shrunk = shrink(*failure.scenario, failure.seed, failure.why, options);
     told.outcome =
-        told.shrunk.outcome.end == End::OutOfTime && !failure.why.property
+        told.shrunk.outcome.end == harness::End::OutOfTime && !failure.why.property
             ? told.shrunk.outcome
             : with_log(told.shrunk.scenario, told.shrunk.seed, told.shrunk.outcome, failure.why);
     FailureFacts& facts = told.facts;
@@ -138,14 +141,15 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.failed = failure.failed;
     facts.reduction = reduction_text(told.shrunk);
     facts.is_unfinished = told.shrunk.failed_again && !told.shrunk.minimal;
-    facts.again = repeat_command(failure.repeat, failure.seed);
+    facts.again = harness::repeat_command(failure.repeat, failure.seed);
     facts.story_of = fmt::format(
         "of the shrunk run (seed {}), whose times and leader may differ from the original's",
         told.shrunk.seed);
     if (const Duration was = told.shrunk.original.lease.ttl.max,
         is = told.shrunk.scenario.lease.ttl.max;
-        was != is && has_lease(*find_service(told.shrunk.scenario.service)))
-        facts.story_of += fmt::format("; its lease is {}, not {}", span_text(is), span_text(was));
+        was != is && harness::has_lease(*harness::find_service(told.shrunk.scenario.service)))
+        facts.story_of +=
+            fmt::format("; its lease is {}, not {}", text::span_text(is), text::span_text(was));
     const ChangedSettings changes = changed_settings(*failure.scenario, told.shrunk);
     facts.changed = changes.main;
     facts.minor_changes = changes.minor;
@@ -160,7 +164,8 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     told.repro = make_repro(pinned, told.outcome, failure.why);
     told.repro.original = original_run(failure);
     facts.never_passes = why_it_never_passes(told.repro, told.outcome);
-    if (told.outcome.end != End::OutOfTime) facts.doubt = replay_doubt(told.repro, options.stop);
+    if (told.outcome.end != harness::End::OutOfTime)
+        facts.doubt = replay_doubt(told.repro, options.stop);
     return told;
 }
 
@@ -172,11 +177,11 @@ void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
         facts.story_again = shrink_command(failure);
         return;
     }
-    RunOptions bare;
-    bare.stop = StopSignals::caught;
+    harness::RunOptions bare;
+    bare.stop = harness::StopSignals::caught;
     const scenario::Scenario& scenario = *failure.scenario;
-    const Outcome first = run_isolated(scenario, failure.seed, bare);
-    if (first.end == End::OutOfTime) return;
+    const harness::Outcome first = harness::run_isolated(scenario, failure.seed, bare);
+    if (first.end == harness::End::OutOfTime) return;
     add_story(with_log(scenario, failure.seed, first, failure.why), scenario, failure.seed,
               failure.why, scenario.repro.has_value(), false, facts);
     facts.story_of.clear();
@@ -233,15 +238,18 @@ Result<std::string> keep_repro_text(const std::string& text, const std::string& 
 void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed) {
     // The repro already contains the settings of this file.
     std::error_code code;
-    const bool without_config = fs::exists(settings_file, code);
-    const std::string again = repeat_command({path, {}, without_config, facts.until}, seed);
+    const bool without_config = fs::exists(harness::settings_file, code);
+    const std::string again =
+        harness::repeat_command({path, {}, without_config, facts.until}, seed);
     if (facts.doubt.empty()) facts.story_again = again;
     // The adversary's runs have no events, so their timeline would be empty.
     if (facts.explanation.whole_story.empty() && facts.before_end.whole_story.empty())
         facts.look = again + " --html why.html";
-    facts.go_on = fmt::format("{} shrink {}{}{}", program_word(program_name()), shell_path(path),
-                              without_config ? " --no-config" : "", more_time);
-    facts.keep = fmt::format("{} accept {}", program_word(program_name()), shell_path(path));
+    facts.go_on =
+        fmt::format("{} shrink {}{}{}", text::program_word(harness::program_name()),
+                    text::shell_path(path), without_config ? " --no-config" : "", more_time);
+    facts.keep = fmt::format("{} accept {}", text::program_word(harness::program_name()),
+                             text::shell_path(path));
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -10,12 +10,12 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// A failing run to shrink and explain.
 struct FailureToTell {
     const scenario::Scenario* scenario = nullptr;
-    Repeat repeat;  ///< how to reproduce the run
+    harness::Repeat repeat;  ///< how to reproduce the run
     std::uint64_t seed = 1;
     Fingerprint why;
     std::uint64_t runs = 0;    ///< number of runs that were examined; zero: unknown
@@ -25,9 +25,9 @@ struct FailureToTell {
 /// The failure after shrinking, with its explanation.
 struct ShrunkFailure {
     Shrunk shrunk;
-    Outcome outcome;     ///< the outcome of the shrunk run, with its log
-    Repro repro;         ///< its story is the text of the explanation
-    FailureFacts facts;  ///< `look` and `keep` are empty, because the repro has no file yet
+    harness::Outcome outcome;  ///< the outcome of the shrunk run, with its log
+    Repro repro;               ///< its story is the text of the explanation
+    FailureFacts facts;        ///< `look` and `keep` are empty, because the repro has no file yet
 };
 ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptions& options);
 
@@ -36,7 +36,7 @@ std::string reduction_text(const Shrunk& shrunk);
 
 /// Returns the earliest failure of the run, or std::nullopt. If a property is given, returns only a
 /// failure of that property. Otherwise ignores excused violations.
-std::optional<Fingerprint> failure_in(const Outcome& outcome,
+std::optional<Fingerprint> failure_in(const harness::Outcome& outcome,
                                       std::optional<properties::PropertyId> property);
 
 /// Returns the file name for a repro: "chaos-LOCK-3-4711.toml".
@@ -55,4 +55,4 @@ void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed
 /// run, but only if time did not end the shrinking. Otherwise this tells the original run instead.
 void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Rounded numbers have at most this many digits. More digits would not help a reader.
@@ -23,7 +23,7 @@ void add_once(std::vector<std::int64_t>& all, std::int64_t n) {
 }
 
 bool could_be_written_by_hand(const Scenario& scenario) {
-    return !scenario::check(scenario) && !check_service(scenario);
+    return !scenario::check(scenario) && !harness::check_service(scenario);
 }
 
 }  // namespace
@@ -56,7 +56,7 @@ bool may_follow(const Scenario& origin, const Scenario& changed) {
     if (scenario::check_pinned(changed) || could_be_written_by_hand(origin)) return false;
     Scenario repro = changed;
     repro.repro.emplace();
-    return !check_service(repro);
+    return !harness::check_service(repro);
 }
 
 void Candidates::offer(Scenario changed, std::string what, bool removal) {
@@ -89,4 +89,4 @@ std::vector<std::int64_t> smaller(std::int64_t n, std::int64_t least) {
     return all;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// One step towards a simpler scenario.
 struct Candidate {
@@ -23,4 +23,4 @@ struct Candidate {
 /// candidate passes `scenario::check` and differs from `scenario`. Every chain of candidates ends.
 std::vector<Candidate> simpler(const scenario::Scenario& scenario);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,7 +8,7 @@
 #include <set>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 constexpr std::size_t most_of_story = 4;
@@ -21,12 +21,12 @@ struct Cast {
 };
 
 /// Returns a number from the count of clients on for any other process.
-std::uint32_t client_position(const Outcome& logged, sim::ProcessId process) {
+std::uint32_t client_position(const harness::Outcome& logged, sim::ProcessId process) {
     const auto servers = std::ranges::count(logged.process_kinds, sim::ProcessKind::Server);
     return process.value - static_cast<std::uint32_t>(servers) - 1;
 }
 
-Cast cast_of(const Scenario& pinned, const Outcome& logged, const Explanation& told) {
+Cast cast_of(const Scenario& pinned, const harness::Outcome& logged, const Explanation& told) {
     Cast cast;
     const auto add = [&](sim::ProcessId worker) {
         const std::uint32_t position = client_position(logged, sim::process_of(worker));
@@ -44,9 +44,9 @@ Cast cast_of(const Scenario& pinned, const Outcome& logged, const Explanation& t
 }
 
 /// Leaves out the faults that had not begun, or that hit other clients.
-Scenario with_faults_of(const Cast& cast, const Scenario& pinned, const Outcome& logged) {
+Scenario with_faults_of(const Cast& cast, const Scenario& pinned, const harness::Outcome& logged) {
     std::set<std::uint32_t> kept;
-    for (const LoggedEvent& one : logged.log) {
+    for (const harness::LoggedEvent& one : logged.log) {
         const auto* started =
             std::get_if<sim::FaultStarted>(std::get_if<sim::WorldEvent>(&one.what));
         if (started == nullptr) continue;
@@ -67,7 +67,7 @@ bool is_crowded(const Scenario& scenario) {
     return scenario.cluster.clients * scenario.cluster.sessions > many;
 }
 
-std::vector<Scenario> small_worlds(const Scenario& pinned, const Outcome& logged,
+std::vector<Scenario> small_worlds(const Scenario& pinned, const harness::Outcome& logged,
                                    const Explanation& told) {
     const Cast cast = cast_of(pinned, logged, told);
     const auto workers = static_cast<std::uint32_t>(std::max<std::size_t>(2, cast.workers.size()));
@@ -84,4 +84,4 @@ std::vector<Scenario> small_worlds(const Scenario& pinned, const Outcome& logged
     return worlds;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

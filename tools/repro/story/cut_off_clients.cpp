@@ -8,13 +8,13 @@
 #include <variant>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
-CutOffClients::CutOffClients(const Outcome& outcome)
+CutOffClients::CutOffClients(const harness::Outcome& outcome)
     : servers_(static_cast<std::size_t>(
           std::ranges::count(outcome.process_kinds, sim::ProcessKind::Server))) {}
 
-std::string CutOffClients::hear(const LoggedEvent& logged) {
+std::string CutOffClients::hear(const harness::LoggedEvent& logged) {
     if (logged.process.value <= servers_) return "";
     if (const auto* link =
             std::get_if<sim::LinkTroubled>(std::get_if<sim::WorldEvent>(&logged.what)))
@@ -38,7 +38,8 @@ void CutOffClients::on_holder_gone(const properties::Stamp& /*stamp*/,
         client->second.lost_lock = true;
 }
 
-std::string CutOffClients::follow_link(const LoggedEvent& logged, const sim::LinkTroubled& link) {
+std::string CutOffClients::follow_link(const harness::LoggedEvent& logged,
+                                       const sim::LinkTroubled& link) {
     if (link.peer.value > servers_) return "";
     std::set<sim::ProcessId>& servers = out_of_reach_[logged.process];
     if (link.on && link.cut)
@@ -58,7 +59,7 @@ std::string CutOffClients::follow_link(const LoggedEvent& logged, const sim::Lin
 
 std::string CutOffClients::summary(sim::ProcessId client, const Attempts& attempts) const {
     const auto several = [](std::uint64_t count, const char* what) {
-        return fmt::format("{} {}{}", count == 0 ? "no" : grouped(count), what,
+        return fmt::format("{} {}{}", count == 0 ? "no" : text::grouped(count), what,
                            count > 1 ? "s" : "");
     };
     std::vector<std::string> tried;
@@ -82,7 +83,7 @@ std::string CutOffClients::summary(sim::ProcessId client, const Attempts& attemp
         "{} cut off from {} since {}; it tried {}",
         results.empty() ? "has been" : joined(results, " and ") + " while",
         servers_ == 1 ? "the server" : fmt::format("{} of {} servers", attempts.servers, servers_),
-        seconds_text(attempts.since.ns), joined(tried));
+        text::seconds_text(attempts.since.ns), joined(tried));
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -9,16 +9,16 @@
 #include <set>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Counts what each client tries while it can reach no majority of the servers. No server reports
 /// these attempts, so a story would show only silence.
 class CutOffClients final : public properties::RunState::Listener {
 public:
-    explicit CutOffClients(const Outcome& outcome);
+    explicit CutOffClients(const harness::Outcome& outcome);
 
     /// Returns a sentence about the event's client if the event ends such a time. Otherwise "".
-    std::string hear(const LoggedEvent& logged);
+    std::string hear(const harness::LoggedEvent& logged);
 
 private:
     struct Attempts {
@@ -32,7 +32,7 @@ private:
         bool lost_lock = false;
     };
 
-    std::string follow_link(const LoggedEvent& logged, const sim::LinkTroubled& link);
+    std::string follow_link(const harness::LoggedEvent& logged, const sim::LinkTroubled& link);
     void on_holder_gone(const properties::Stamp& stamp, const properties::RunState::Hold& hold,
                         properties::RunState::Reason why) override;
     std::string summary(sim::ProcessId client, const Attempts& attempts) const;
@@ -42,4 +42,4 @@ private:
     std::map<sim::ProcessId, Attempts> cut_off_;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

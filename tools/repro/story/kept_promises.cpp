@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// With fewer, nobody would speak of a herd.
@@ -42,7 +42,7 @@ bool Storyteller::tell_survival(SessionId session, const std::string& deed) {
     survivor.is_told = true;
     important(fmt::format("{}: its grant of {}{} has survived the failover", deed,
                           names_.lock(survivor.lock), names_.token(survivor.token, " (", ")")),
-              Tone::Good);
+              text::Tone::Good);
     lines_.back().point = StoryPoint::SurvivedFailover;
     return true;
 }
@@ -57,8 +57,8 @@ void Storyteller::tell(const events::RenewalAnswered& e) {
     most_renewed_ = locks;
     ordinary("renewals of many locks",
              fmt::format("renews {}'s lease: one renewal keeps all {} locks of its session",
-                         client_of(e.session), grouped(locks)),
-             Tone::Good);
+                         client_of(e.session), text::grouped(locks)),
+             text::Tone::Good);
     lines_.back().highlight = Highlight::SharedRenewal;
 }
 
@@ -74,7 +74,7 @@ void Storyteller::tell(const events::Answered& e) {
     ++hand_over_->woken;
     lines_[hand_over_->line - taken_].text = fmt::format(
         "{}: this wakes {} of {} waiters{}", hand_over_->text, hand_over_->woken,
-        grouped(hand_over_->waiters), hand_over_->to_first ? ", the first in the queue" : "");
+        text::grouped(hand_over_->waiters), hand_over_->to_first ? ", the first in the queue" : "");
 }
 
 // Grants
@@ -149,4 +149,4 @@ std::vector<std::string> Storyteller::leave_queues(SessionId session) {
     return locks;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

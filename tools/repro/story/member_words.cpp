@@ -6,22 +6,22 @@
 #include <array>
 #include <string_view>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
-std::string sentence(const Names& names, const events::MembersChanged& e) {
+std::string sentence(const harness::Names& names, const events::MembersChanged& e) {
     return fmt::format("changes its list of members to voters {}{}", names.servers(e.voters),
                        e.learners ? " and learners " + names.servers(e.learners) : "");
 }
 
-std::string sentence(const Names& names, const events::TransferBegan& e) {
+std::string sentence(const harness::Names& names, const events::TransferBegan& e) {
     return world::transfer_began_words(names.process(e.successor));
 }
 
-std::string sentence(const Names& names, const events::TransferAborted& e) {
+std::string sentence(const harness::Names& names, const events::TransferAborted& e) {
     return world::transfer_aborted_words(names.process(e.successor));
 }
 
-std::string sentence(const Names& names, const events::ChangeTold& e) {
+std::string sentence(const harness::Names& names, const events::ChangeTold& e) {
     constexpr std::array<std::string_view, 4> requests{"add the learner", "promote", "remove",
                                                        "hand leadership to"};
     constexpr std::array<std::string_view, 11> answers{
@@ -41,12 +41,12 @@ std::string sentence(const Names& names, const events::ChangeTold& e) {
                        answers.at(static_cast<std::size_t>(e.status)));
 }
 
-std::string sentence(const Names& names, const events::ServersLearned& e) {
+std::string sentence(const harness::Names& names, const events::ServersLearned& e) {
     return fmt::format("learns that the servers are {}", names.servers(e.servers));
 }
 
-std::string sentence(const Names& /*names*/, const events::LogMissing& /*e*/) {
+std::string sentence(const harness::Names& /*names*/, const events::LogMissing& /*e*/) {
     return "has lost its log, and stays out of the group";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 constexpr std::size_t most_lines = 12;
@@ -179,4 +179,4 @@ ShortStory short_story(std::vector<StoryLine> lines, bool cut_off) {
     return story;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 struct ShortStory {
     std::vector<StoryLine> lines;
@@ -18,4 +18,4 @@ struct ShortStory {
 /// StoryPoint. If the run was cut off, its end is the point. Adds the highlights.
 ShortStory short_story(std::vector<StoryLine> lines, bool cut_off);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

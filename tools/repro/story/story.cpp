@@ -12,13 +12,13 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using properties::Violation;
 
 /// Returns the first violation of each property, in order of time.
-std::vector<Violation> violations_of(const Outcome& outcome) {
+std::vector<Violation> violations_of(const harness::Outcome& outcome) {
     std::vector<Violation> all;
     for (const auto& report : outcome.reports)
         if (report.first) all.push_back(*report.first);
@@ -51,23 +51,23 @@ std::string micros_text(std::int64_t ns) {
 std::string left_out_text(const std::map<std::string_view, std::uint64_t>& left_out) {
     std::string text;
     for (const auto& [what, count] : left_out)
-        text += fmt::format("{}{} {}", text.empty() ? "" : ", ", grouped(count),
+        text += fmt::format("{}{} {}", text.empty() ? "" : ", ", text::grouped(count),
                             count == 1 ? one_of(what) : std::string(what));
     return text;
 }
 
 }  // namespace
 
-StoryWriter::StoryWriter(const Outcome& outcome, const sim::FaultPlan& plan,
+StoryWriter::StoryWriter(const harness::Outcome& outcome, const sim::FaultPlan& plan,
                          const StoryOptions& options)
     : teller_(outcome, plan),
       options_(options),
       violations_(violations_of(outcome)),
-      cut_off_(outcome.end != End::Finished) {
+      cut_off_(outcome.end != harness::End::Finished) {
     if (options_.is_short) options_.context = context_of_short_story;
 }
 
-void StoryWriter::hear(const LoggedEvent& logged) {
+void StoryWriter::hear(const harness::LoggedEvent& logged) {
     // A violation comes after all events of its instant, because its evidence mentions them.
     while (told_ < violations_.size() && violations_[told_].at < logged.at)
         teller_.violation(violations_[told_++]);
@@ -116,21 +116,22 @@ std::string StoryWriter::finish() {
     for (const Shown& shown : shown_) who_width = std::max(who_width, shown.line.who.size());
 
     std::string out;
-    const auto print = [&](Tone tone, std::string_view when, std::string_view who,
+    const auto print = [&](text::Tone tone, std::string_view when, std::string_view who,
                            const std::string& text) {
-        out += options_.paint(
-                   tone, fmt::format("{:>10}  {:<{}}  {}", when, who, who_width,
-                                     wrapped(text, when_width + who_width + 4, options_.width))) +
+        out += options_.paint(tone, fmt::format("{:>10}  {:<{}}  {}", when, who, who_width,
+                                                text::wrapped(text, when_width + who_width + 4,
+                                                              options_.width))) +
                "\n";
     };
     for (const auto& [left_out, line] : shown_) {
-        if (!left_out.empty()) print(Tone::Faint, "...", "", left_out);
+        if (!left_out.empty()) print(text::Tone::Faint, "...", "", left_out);
         // The verbose story shows microseconds, to tell close events apart.
-        print(line.tone, options_.verbose ? micros_text(line.at.ns) : seconds_text(line.at.ns),
-              line.who, line.text);
+        print(line.tone,
+              options_.verbose ? micros_text(line.at.ns) : text::seconds_text(line.at.ns), line.who,
+              line.text);
     }
-    if (!left_out_.empty()) print(Tone::Faint, "...", "", left_out_text(left_out_));
-    if (is_calm_ && !totals_.empty()) print(Tone::Faint, "...", "", summary());
+    if (!left_out_.empty()) print(text::Tone::Faint, "...", "", left_out_text(left_out_));
+    if (is_calm_ && !totals_.empty()) print(text::Tone::Faint, "...", "", summary());
     return out;
 }
 
@@ -152,15 +153,16 @@ std::string StoryWriter::point() const {
         return shown.line.topic == LineTopic::Loss;
     });
     if (stop == best) return line.text;
-    return fmt::format("{} stops at {}; at {}, {}", stop->line.who, seconds_text(stop->line.at.ns),
-                       seconds_text(line.at.ns), line.text);
+    return fmt::format("{} stops at {}; at {}, {}", stop->line.who,
+                       text::seconds_text(stop->line.at.ns), text::seconds_text(line.at.ns),
+                       line.text);
 }
 
-std::string tell_story(const Outcome& outcome, const sim::FaultPlan& plan,
+std::string tell_story(const harness::Outcome& outcome, const sim::FaultPlan& plan,
                        const StoryOptions& options) {
     StoryWriter writer(outcome, plan, options);
-    for (const LoggedEvent& logged : outcome.log) writer.hear(logged);
+    for (const harness::LoggedEvent& logged : outcome.log) writer.hear(logged);
     return writer.finish();
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -10,16 +10,17 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// Writes the story of a run event by event. It only counts the lines that the story leaves out, so
 /// a long run needs no log.
 class StoryWriter final : public world::Observer {
 public:
     /// `outcome` provides the names and the violations. It and `plan` must outlive the writer.
-    StoryWriter(const Outcome& outcome, const sim::FaultPlan& plan, const StoryOptions& options);
+    StoryWriter(const harness::Outcome& outcome, const sim::FaultPlan& plan,
+                const StoryOptions& options);
 
-    void hear(const LoggedEvent& logged);
+    void hear(const harness::LoggedEvent& logged);
     void on_event(const world::Stamp& stamp, const events::Event& event) override {
         hear({stamp.at, stamp.process, event, stamp.group, stamp.worker});
     }
@@ -58,4 +59,4 @@ private:
     bool cut_off_;          ///< the run did not finish
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -14,7 +14,7 @@
 #include <utility>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// If a client learns of its grant later than this, it missed the first notice.
@@ -22,7 +22,7 @@ constexpr Duration late_notice = seconds(1);
 
 }  // namespace
 
-void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
+void Storyteller::hear(const harness::LoggedEvent& logged, bool raw_too) {
     at_ = logged.at;
     process_ = logged.process;
     actor_ = logged.actor();
@@ -35,24 +35,24 @@ void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
     std::visit(
         [&](const auto& what) {
             using What = std::decay_t<decltype(what)>;
-            if constexpr (std::is_same_v<What, MessageLine>) {
+            if constexpr (std::is_same_v<What, harness::MessageLine>) {
                 if (what.is_note)
                     note(what);
                 else if (raw_too)
-                    say("", what.text, Tone::Faint, Weight::Raw, "");
-            } else if constexpr (!std::is_same_v<What, MessageTaken>) {
+                    say("", what.text, text::Tone::Faint, Weight::Raw, "");
+            } else if constexpr (!std::is_same_v<What, harness::MessageTaken>) {
                 std::visit([&](const auto& e) { tell(e); }, what);
                 state_.on({{at_, process_}, group_}, what);
                 if (raw_too)
-                    say(names_.process(actor_), in_group(describe(names_, what)), Tone::Faint,
-                        Weight::Raw, "");
+                    say(names_.process(actor_), in_group(harness::describe(names_, what)),
+                        text::Tone::Faint, Weight::Raw, "");
             }
         },
         logged.what);
     turns_.hear(logged);
 }
 
-void Storyteller::note(const MessageLine& line) {
+void Storyteller::note(const harness::MessageLine& line) {
     if (line.note == world::NoteKind::Eviction) {
         eviction_ = line.text;
         return;
@@ -72,21 +72,21 @@ void Storyteller::violation(const properties::Violation& violation) {
     const bool excused = violation.is_excused();
     say(excused ? "EXCUSED" : "VIOLATED",
         fmt::format("{} {}: {}", property.code, property.name, violation.evidence),
-        excused ? Tone::Warn : Tone::Bad, Weight::Important, "");
+        excused ? text::Tone::Warn : text::Tone::Bad, Weight::Important, "");
     lines_.back().point = StoryPoint::Violation;
 }
 
-void Storyteller::say(std::string who, std::string text, Tone tone, Weight weight,
+void Storyteller::say(std::string who, std::string text, text::Tone tone, Weight weight,
                       const char* counted_as) {
     lines_.push_back({at_, std::move(who), std::move(text), tone, weight, counted_as});
     lines_.back().process = process_;
     lines_.back().actor = actor_;
 }
-void Storyteller::ordinary(const char* counted_as, std::string text, Tone tone) {
+void Storyteller::ordinary(const char* counted_as, std::string text, text::Tone tone) {
     say(names_.process(actor_), std::move(text), tone, Weight::Ordinary, counted_as);
     lines_.back().is_routine = finishing_;
 }
-void Storyteller::important(std::string text, Tone tone) {
+void Storyteller::important(std::string text, text::Tone tone) {
     say(names_.process(actor_), std::move(text), tone, Weight::Important, "");
 }
 
@@ -172,7 +172,7 @@ void Storyteller::tell(const events::Recovered& e) {
 void Storyteller::tell(const events::StorageRefused& e) {
     important(
         fmt::format("refuses to start: recovery does not accept its log from byte {} on", e.offset),
-        Tone::Bad);
+        text::Tone::Bad);
 }
 void Storyteller::tell(const events::Truncated& e) {
     ordinary("truncations",
@@ -190,18 +190,18 @@ void Storyteller::tell(const events::TransferBegan& e) {
     important(in_group(sentence(names_, e)));
 }
 void Storyteller::tell(const events::TransferAborted& e) {
-    important(in_group(sentence(names_, e)), Tone::Warn);
+    important(in_group(sentence(names_, e)), text::Tone::Warn);
 }
 void Storyteller::tell(const events::ChangeTold& e) {
     if (e.status == events::ChangeStatus::Done)
         important(in_group(sentence(names_, e)));
     else if (e.status >= events::ChangeStatus::NoMajority)
-        important(in_group(sentence(names_, e)), Tone::Warn);
+        important(in_group(sentence(names_, e)), text::Tone::Warn);
     else
         ordinary("answers to the operator", in_group(sentence(names_, e)));
 }
 void Storyteller::tell(const events::LogMissing& e) {
-    if (!finishing_) important(in_group(sentence(names_, e)), Tone::Warn);
+    if (!finishing_) important(in_group(sentence(names_, e)), text::Tone::Warn);
 }
 void Storyteller::tell(const events::ServersLearned& e) {
     ordinary("server lists learned", in_group(sentence(names_, e)));
@@ -377,7 +377,7 @@ void Storyteller::tell(const events::WriteAccepted& e) {
             text +=
                 fmt::format("; the write is based on version {} and overwrites version {} by {}",
                             e.read_version, e.prior_version, holder_of(store.last_writer));
-        important(std::move(text), Tone::Bad);
+        important(std::move(text), text::Tone::Bad);
     } else {
         ordinary("writes", fmt::format("accepts {}'s write{}: version {}", who, with_token(e.token),
                                        e.version));
@@ -390,13 +390,14 @@ void Storyteller::tell(const events::WriteAccepted& e) {
 void Storyteller::tell(const events::WriteRejected& e) {
     const std::string who = holder_of(e.token);
     if (rows_) {
-        important(fmt::format("refuses {}'s write: the version has changed", who), Tone::Good);
+        important(fmt::format("refuses {}'s write: the version has changed", who),
+                  text::Tone::Good);
     } else if (e.token < e.held_token) {
         promote(e.token);
         promote(e.held_token);
         important(fmt::format("REFUSES {}'s late write: token {} is below {}", who, e.token.value,
                               e.held_token.value),
-                  Tone::Good);
+                  text::Tone::Good);
     } else {
         return ordinary(
             "refused copies",
@@ -416,7 +417,7 @@ void Storyteller::tell(const events::CallAccepted& e) {
     // Workers that share a job repeat calls all the time. One that a fault has caused is enough.
     if ((!fault_began_ && !plan_.empty()) || std::exchange(repeat_told_, true))
         return ordinary("repeated calls", std::move(text));
-    important(std::move(text), Tone::Good);
+    important(std::move(text), text::Tone::Good);
     lines_.back().point = StoryPoint::RefusedWrite;
 }
 void Storyteller::tell(const events::CallTold& e) {
@@ -430,7 +431,7 @@ void Storyteller::tell(const events::ReadAccepted& e) {
 void Storyteller::tell(const events::ReadRejected& e) {
     important(fmt::format("REFUSES {}'s late read: token {} is below {}", holder_of(e.token),
                           e.token.value, e.held_token.value),
-              Tone::Good);
+              text::Tone::Good);
 }
 
 // The world
@@ -459,15 +460,16 @@ void Storyteller::tell(const sim::ProcessStopped& e) {
     }
     const bool fault_said_it =
         !lines_.empty() && lines_.back().at == at_ && lines_.back().topic == LineTopic::Fault;
-    important(text, Tone::Warn);
+    important(text, text::Tone::Warn);
     lines_.back().is_routine = fault_said_it;
 }
 void Storyteller::tell(const sim::Paused& e) {
     // The fault has its own line. This line adds what the clock does.
-    if (e.clock == sim::ClockMode::Frozen) important("is paused, and its clock stops", Tone::Warn);
+    if (e.clock == sim::ClockMode::Frozen)
+        important("is paused, and its clock stops", text::Tone::Warn);
 }
 void Storyteller::tell(const sim::Resumed& e) {
-    important(e.strand == 0 ? "runs again" : "is no longer partly stalled", Tone::Warn);
+    important(e.strand == 0 ? "runs again" : "is no longer partly stalled", text::Tone::Warn);
     if (e.strand == 0) lines_.back().topic = LineTopic::Comeback;
 }
 void Storyteller::tell(const sim::DeadlinePassed& e) {
@@ -505,7 +507,7 @@ void Storyteller::tell(const sim::FaultStarted& e) {
         group_fault_text_ = text;
         group_victims_.clear();
     }
-    say("FAULT", std::move(text), Tone::Warn, Weight::Important, "");
+    say("FAULT", std::move(text), text::Tone::Warn, Weight::Important, "");
     lines_.back().topic = LineTopic::Fault;
     lines_.back().awaits_grant =
         fault != nullptr && sim::effect_of(fault->kind) == sim::FaultEffect::Crash;
@@ -518,7 +520,7 @@ void Storyteller::tell(const sim::FaultEnded& e) {
         lines_.back().who == names_.process(process_) && lines_.back().topic == LineTopic::Comeback)
         return;
     if (has_just_told(e.fault, ended_)) return;
-    say("fault over", names_.fault_at(e.fault, process_, hits_), Tone::Faint,
+    say("fault over", names_.fault_at(e.fault, process_, hits_), text::Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
     lines_.back().topic = LineTopic::FaultEnd;
     // The end of a clock drift never causes another event, so it is not a main event of the story.
@@ -529,13 +531,14 @@ void Storyteller::tell(const sim::FaultMissed& e) {
     if (has_just_told(e.fault, missed_)) return;
     std::string text =
         fmt::format("{}: {}", names_.fault_at(e.fault, {}, hits_), names_.why_missed(e.fault));
-    say("missed", std::move(text), few_faults_ ? Tone::Warn : Tone::Faint,
+    say("missed", std::move(text), few_faults_ ? text::Tone::Warn : text::Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "missed faults");
     lines_.back().topic = LineTopic::Fault;
 }
 void Storyteller::tell(const sim::AssumptionBroken& e) {
-    const std::string text = "breaks an assumption: " + broken_text({e.assumption, e.kind});
-    say("FAULT", text, Tone::Warn, Weight::Important, "");
+    const std::string text =
+        "breaks an assumption: " + harness::broken_text({e.assumption, e.kind});
+    say("FAULT", text, text::Tone::Warn, Weight::Important, "");
     lines_.back().topic = LineTopic::Fault;
     // One fault may break it for several processes.
     const auto is_same = [&](const StoryLine& line) {
@@ -544,16 +547,16 @@ void Storyteller::tell(const sim::AssumptionBroken& e) {
     if (std::ranges::count_if(lines_, is_same) > 1) lines_.pop_back();
 }
 void Storyteller::tell(const sim::Healed&) {
-    say("world", "all faults are over; the quiet period begins", Tone::Plain, Weight::Important,
-        "");
+    say("world", "all faults are over; the quiet period begins", text::Tone::Plain,
+        Weight::Important, "");
     lines_.back().is_routine = true;
     lines_.back().topic = LineTopic::World;
 }
 void Storyteller::tell(const sim::Stopping&) {
     finishing_ = true;
-    say("world", "the workers are told to finish", Tone::Plain, Weight::Important, "");
+    say("world", "the workers are told to finish", text::Tone::Plain, Weight::Important, "");
     lines_.back().is_routine = true;
     lines_.back().topic = LineTopic::World;
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// How important a line is. Ordinary lines are shown near important ones. Elsewhere they are
 /// counted.
@@ -63,7 +63,7 @@ struct StoryLine {
     sim::SimTime at;
     std::string who;
     std::string text;
-    Tone tone = Tone::Plain;
+    text::Tone tone = text::Tone::Plain;
     Weight weight = Weight::Ordinary;
     const char* counted_as = "";  ///< names the line in the summary if it is not shown: "grants"
     StoryPoint point = StoryPoint::None;
@@ -79,7 +79,7 @@ struct StoryLine {
 /// Turns events into lines.
 class Storyteller {
 public:
-    Storyteller(const Outcome& outcome, const sim::FaultPlan& plan)
+    Storyteller(const harness::Outcome& outcome, const sim::FaultPlan& plan)
         : names_(outcome, plan),
           plan_(plan),
           few_faults_(plan.size() <= 5),
@@ -89,7 +89,7 @@ public:
         state_.add(cut_off_);
     }
 
-    void hear(const LoggedEvent& logged, bool raw_too);
+    void hear(const harness::LoggedEvent& logged, bool raw_too);
     /// Adds a line for a violation. Call this after all events up to its time.
     void violation(const properties::Violation& violation);
     const std::vector<StoryLine>& lines() const { return lines_; }
@@ -185,9 +185,10 @@ private:
     template <class E>
     void tell(const E&) {}
 
-    void ordinary(const char* counted_as, std::string text, Tone tone = Tone::Plain);
-    void important(std::string text, Tone tone = Tone::Plain);
-    void say(std::string who, std::string text, Tone tone, Weight weight, const char* counted_as);
+    void ordinary(const char* counted_as, std::string text, text::Tone tone = text::Tone::Plain);
+    void important(std::string text, text::Tone tone = text::Tone::Plain);
+    void say(std::string who, std::string text, text::Tone tone, Weight weight,
+             const char* counted_as);
     /// Makes the line of a grant important, because the story needs it.
     void promote(FencingToken token);
     /// Adds the Raft group of the current event, if the run has several.
@@ -203,7 +204,7 @@ private:
     /// The holds of the session that the servers have granted, and not ended.
     std::vector<const properties::RunState::Hold*> grants_of(SessionId session) const;
     std::string with_token(FencingToken token) const { return names_.token(token); }
-    void note(const MessageLine& line);
+    void note(const harness::MessageLine& line);
 
     // How promises are kept (kept_promises.cpp). Each function works on the last line.
     void begin_failover();
@@ -215,7 +216,7 @@ private:
     /// Returns the locks for which the session has waited.
     std::vector<std::string> leave_queues(SessionId session);
 
-    Names names_;
+    harness::Names names_;
     const sim::FaultPlan& plan_;
     const bool few_faults_;  ///< if so, the end of each fault is important, too
     const bool rows_;        ///< the resources compare versions, so tokens mean nothing
@@ -242,7 +243,7 @@ private:
     std::optional<std::size_t> group_fault_line_;  ///< lists the processes that lose power now
     std::vector<std::string> group_victims_;
     std::string group_fault_text_;
-    Names::Hits hits_;
+    harness::Names::Hits hits_;
     /// Maps a network partition to the index of the line that reports its start. A partition is
     /// identified by the index of its first entry in the fault plan.
     std::map<std::size_t, std::size_t> partition_lines_;
@@ -264,4 +265,4 @@ private:
     std::string eviction_;  ///< why the session of the next event ends; empty: by its lease
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

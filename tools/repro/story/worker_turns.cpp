@@ -5,7 +5,7 @@
 
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 bool has_place_in_turn(const sim::Fault& fault) {
     using enum sim::FaultEffect;
@@ -43,7 +43,7 @@ WorkerTurns::Stage WorkerTurns::after(Stage stage, const events::Event& event) {
     return Unknown;
 }
 
-void WorkerTurns::hear(const LoggedEvent& logged) {
+void WorkerTurns::hear(const harness::LoggedEvent& logged) {
     if (const auto* event = std::get_if<events::Event>(&logged.what)) {
         Turn& turn = turns_[logged.process];
         if (const Stage stage = after(turn.stage, *event); stage != Stage::Unknown)
@@ -88,4 +88,4 @@ std::string WorkerTurns::where(sim::ProcessId process, sim::SimTime now) const {
     return "";
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 /// True if it matters where in its turn the fault hits a worker.
 bool has_place_in_turn(const sim::Fault& fault);
@@ -15,10 +15,10 @@ bool has_place_in_turn(const sim::Fault& fault);
 /// Follows each worker through its turn, to say where a fault has struck.
 class WorkerTurns {
 public:
-    explicit WorkerTurns(const Outcome& outcome)
+    explicit WorkerTurns(const harness::Outcome& outcome)
         : one_worker_each_(outcome.traits.one_worker_each) {}
 
-    void hear(const LoggedEvent& logged);
+    void hear(const harness::LoggedEvent& logged);
     /// Returns text such as ", between its check and its write". Returns "" if the process is no
     /// worker, or if events do not show the place.
     std::string where(sim::ProcessId process, sim::SimTime now) const;
@@ -48,4 +48,4 @@ private:
     std::map<sim::ProcessId, Turn> turns_;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

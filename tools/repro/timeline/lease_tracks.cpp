@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 namespace {
 
 template <class Item>
@@ -222,4 +222,4 @@ void LeaseTracks::find_gaps() {
     }
 }
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

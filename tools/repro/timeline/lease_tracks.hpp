@@ -6,7 +6,7 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 
 /// Collects beliefs, grants, waits, and what clients and resources did. Needs the events in the
 /// order of the log.
@@ -73,4 +73,4 @@ private:
     std::map<std::pair<ProcessId, std::uint64_t>, ProcessId> senders_;
 };
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

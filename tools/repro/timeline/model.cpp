@@ -8,7 +8,7 @@
 #include <map>
 #include <vector>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 namespace {
 
 /// Matches sent messages with received ones. If a message arrives twice, the first time counts.
@@ -16,7 +16,7 @@ class MessagePairs {
 public:
     explicit MessagePairs(Model& model) : model_(model) {}
 
-    void on(SimTime at, ProcessId from, const MessageLine& line) {
+    void on(SimTime at, ProcessId from, const harness::MessageLine& line) {
         if (line.is_note || line.number == 0) return;
         Message message{line.number,  from, line.to, line.kind,
                         line.dropped, at,   at,      Message::Fate::Lost};
@@ -27,7 +27,7 @@ public:
         model_.messages.push_back(message);
     }
 
-    void on(SimTime at, ProcessId, const MessageTaken& taken) {
+    void on(SimTime at, ProcessId, const harness::MessageTaken& taken) {
         const std::size_t place = message_of(model_, taken.number);
         if (place == model_.messages.size()) return;
         Message& message = model_.messages[place];
@@ -58,7 +58,7 @@ std::size_t message_of(const Model& model, std::uint64_t number) {
     return static_cast<std::size_t>(found - model.messages.begin());
 }
 
-std::uint32_t shown_group(const Outcome& outcome) {
+std::uint32_t shown_group(const harness::Outcome& outcome) {
     const properties::Violation* first = nullptr;
     for (const properties::Report& report : outcome.reports)
         if (report.verdict == properties::Verdict::Violated && report.first->group &&
@@ -81,7 +81,7 @@ void find_overlaps(Model& model) {
     }
 }
 
-Model model_of(const Outcome& outcome, const scenario::Resolved& settings) {
+Model model_of(const harness::Outcome& outcome, const scenario::Resolved& settings) {
     Model model;
     model.end = SimTime{} + outcome.simulated;
     if (!outcome.log.empty()) model.end = std::max(model.end, outcome.log.back().at);
@@ -90,7 +90,7 @@ Model model_of(const Outcome& outcome, const scenario::Resolved& settings) {
     ProcessTracks processes(model, settings);
     MessagePairs messages(model);
     const std::uint32_t shown = shown_group(outcome);
-    const auto both = [&](const LoggedEvent& logged, const auto& variant) {
+    const auto both = [&](const harness::LoggedEvent& logged, const auto& variant) {
         std::visit(
             [&](const auto& event) {
                 leases.on(logged.at, logged.actor(), event);
@@ -99,14 +99,14 @@ Model model_of(const Outcome& outcome, const scenario::Resolved& settings) {
             },
             variant);
     };
-    for (const LoggedEvent& logged : outcome.log) {
+    for (const harness::LoggedEvent& logged : outcome.log) {
         if (const auto* event = std::get_if<events::Event>(&logged.what))
             both(logged, *event);
         else if (const auto* happened = std::get_if<sim::WorldEvent>(&logged.what))
             both(logged, *happened);
-        else if (const auto* line = std::get_if<MessageLine>(&logged.what))
+        else if (const auto* line = std::get_if<harness::MessageLine>(&logged.what))
             messages.on(logged.at, logged.process, *line);
-        else if (const auto* taken = std::get_if<MessageTaken>(&logged.what))
+        else if (const auto* taken = std::get_if<harness::MessageTaken>(&logged.what))
             messages.on(logged.at, logged.process, *taken);
     }
     leases.finish();
@@ -115,4 +115,4 @@ Model model_of(const Outcome& outcome, const scenario::Resolved& settings) {
     return model;
 }
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

@@ -11,7 +11,7 @@
 
 /// The content of a timeline: who held and believed what, from when to when. Computed once from the
 /// log, for the page and for Perfetto. Has nothing about events that a service does not report.
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 
 using sim::ProcessId;
 using sim::SimTime;
@@ -184,7 +184,7 @@ struct Model {
 };
 
 /// The model refers to the outcome, which must outlive it.
-Model model_of(const Outcome& outcome, const scenario::Resolved& settings);
+Model model_of(const harness::Outcome& outcome, const scenario::Resolved& settings);
 
 /// Adds a danger for each span in which two clients believed that they held one lock. The beliefs
 /// must be in order of time.
@@ -195,6 +195,6 @@ std::size_t message_of(const Model& model, std::uint64_t number);
 
 /// A timeline shows the leaders and commits of only one Raft group. Returns that group: the one
 /// with the earliest violation, or else group 0.
-std::uint32_t shown_group(const Outcome& outcome);
+std::uint32_t shown_group(const harness::Outcome& outcome);
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Fills the placeholders of the page. Never searches for placeholders in the inserted text.
@@ -35,12 +35,12 @@ std::string filled(std::string_view frame, std::string_view data) {
 
 }  // namespace
 
-std::string timeline_html(const Outcome& outcome, const scenario::Resolved& settings,
+std::string timeline_html(const harness::Outcome& outcome, const scenario::Resolved& settings,
                           const TimelineOptions& options) {
     return timeline_html(outcome, settings, options, timeline::model_of(outcome, settings));
 }
 
-std::string timeline_html(const Outcome& outcome, const scenario::Resolved& settings,
+std::string timeline_html(const harness::Outcome& outcome, const scenario::Resolved& settings,
                           const TimelineOptions& options, const timeline::Model& model) {
     constexpr std::size_t most = 990'000;  // the page must stay below one megabyte
     const std::size_t own = timeline::page_frame().size() + timeline::page_style().size() +
@@ -49,4 +49,4 @@ std::string timeline_html(const Outcome& outcome, const scenario::Resolved& sett
                   timeline::page_data(outcome, settings, options, model, most - own));
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

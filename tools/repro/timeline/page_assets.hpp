@@ -3,7 +3,7 @@
 #include <string_view>
 
 /// The files of repro/timeline/page. cmake/embed_page.cmake generates the definitions.
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 
 /// Returns HTML with the placeholders `<!--STYLE-->`, `<!--DATA-->` and `<!--SCRIPT-->`, in this
 /// order.
@@ -11,4 +11,4 @@ std::string_view page_frame();
 std::string_view page_style();
 std::string_view page_script();
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

@@ -23,7 +23,7 @@
 #include <vector>
 #include <zlib.h>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 namespace {
 
 using Json = nlohmann::json;
@@ -62,17 +62,17 @@ std::string compressed(const std::string& text) {
     return out;
 }
 
-std::string_view end_text(End end) {
+std::string_view end_text(harness::End end) {
     switch (end) {
-        case End::Finished:
+        case harness::End::Finished:
             return "";
-        case End::Stuck:
+        case harness::End::Stuck:
             return "stuck";
-        case End::Crashed:
+        case harness::End::Crashed:
             return "crashed";
-        case End::OutOfTime:
+        case harness::End::OutOfTime:
             return "out of time";
-        case End::Cut:
+        case harness::End::Cut:
             return "cut short";
     }
     return "";
@@ -127,7 +127,7 @@ int weight_of(std::string_view kind) {
 }
 
 /// Returns the violation that the page is about, or null.
-const properties::Violation* main_violation(const Outcome& outcome,
+const properties::Violation* main_violation(const harness::Outcome& outcome,
                                             const TimelineOptions& options) {
     const properties::Violation* found = nullptr;
     for (const properties::Report& report : outcome.reports) {
@@ -144,7 +144,7 @@ const properties::Violation* main_violation(const Outcome& outcome,
 
 class PageData {
 public:
-    PageData(const Outcome& outcome, const scenario::Resolved& settings,
+    PageData(const harness::Outcome& outcome, const scenario::Resolved& settings,
              const TimelineOptions& options, const Model& model)
         : outcome_(outcome),
           settings_(settings),
@@ -153,7 +153,7 @@ public:
           names_(outcome, settings.plan),
           log_(outcome),
           phrases_(log_, settings) {
-        for (const LoggedEvent& logged : outcome.log)
+        for (const harness::LoggedEvent& logged : outcome.log)
             if (logged.worker) workers_[logged.worker] = 0;
         std::size_t last = outcome.process_names.size();
         for (auto& [worker, number] : workers_) number = ++last;
@@ -203,17 +203,17 @@ private:
 
     std::vector<StoryLine> short_story_lines() const {
         // Each line has its own copy of a name, so long names are cut first.
-        Outcome brief;
+        harness::Outcome brief;
         brief.end = outcome_.end;
         brief.reports = outcome_.reports;
         brief.traits = outcome_.traits;
         brief.process_kinds = outcome_.process_kinds;
-        for (const auto names :
-             {&Outcome::process_names, &Outcome::lock_names, &Outcome::point_names})
+        for (const auto names : {&harness::Outcome::process_names, &harness::Outcome::lock_names,
+                                 &harness::Outcome::point_names})
             for (const std::string& name : outcome_.*names)
                 (brief.*names).push_back(shortened(name, 80));
         StoryWriter writer(brief, settings_.plan, {.paint = {}, .is_short = true});
-        for (const LoggedEvent& logged : outcome_.log) writer.hear(logged);
+        for (const harness::LoggedEvent& logged : outcome_.log) writer.hear(logged);
         (void)writer.finish();
         return writer.lines();
     }
@@ -320,7 +320,7 @@ private:
             all.push_back({{"id", code},
                            {"name", properties::describe(report.id).name},
                            {"at", us(report.first->at)},
-                           {"excused", excuse_name(*report.first)},
+                           {"excused", harness::excuse_name(*report.first)},
                            {"text", shortened(report.first->evidence, 1'000)},
                            {"times", report.violations},
                            {"expected", std::ranges::find(expected, code) != expected.end()}});
@@ -407,7 +407,7 @@ private:
                 std::string why = b.why;
                 if (unaware > milliseconds(1))
                     why += fmt::format("; the client learned this {} s later",
-                                       seconds_text(unaware.ns));
+                                       text::seconds_text(unaware.ns));
                 return {number_of(b.client), b.lock.value, us(b.from), us(b.over),
                         exact(b.token),      why,          us(unaware)};
             });
@@ -515,8 +515,8 @@ private:
         if (options_.explanation) {
             for (const std::size_t place : options_.explanation->chain) {
                 if (place >= outcome_.log.size()) continue;
-                const auto* line = std::get_if<MessageLine>(&outcome_.log[place].what);
-                const auto* taken = std::get_if<MessageTaken>(&outcome_.log[place].what);
+                const auto* line = std::get_if<harness::MessageLine>(&outcome_.log[place].what);
+                const auto* taken = std::get_if<harness::MessageTaken>(&outcome_.log[place].what);
                 if ((line == nullptr || line->is_note) && taken == nullptr)
                     chain_events.insert(place);
                 else
@@ -566,21 +566,21 @@ private:
     }
 
     /// Returns the name of the event. Returns an empty text for a message.
-    static std::string_view kind_of(const LoggedEvent& logged) {
+    static std::string_view kind_of(const harness::LoggedEvent& logged) {
         const auto name = [](const auto& event) { return std::string_view(event.name); };
         if (const auto* event = std::get_if<events::Event>(&logged.what))
             return std::visit(name, *event);
         if (const auto* event = std::get_if<sim::WorldEvent>(&logged.what))
             return std::visit(name, *event);
-        const auto* line = std::get_if<MessageLine>(&logged.what);
+        const auto* line = std::get_if<harness::MessageLine>(&logged.what);
         if (line == nullptr || !line->is_note) return "";
         return line->kind.empty() ? "note" : std::string_view(line->kind);
     }
 
     std::string left_out() const {
         const auto outside = [&](Span span) {
-            return fmt::format("before {} s and after {} s", seconds_text(span.from.ns),
-                               seconds_text(span.to.ns));
+            return fmt::format("before {} s and after {} s", text::seconds_text(span.from.ns),
+                               text::seconds_text(span.to.ns));
         };
         const bool some_missing = near_.from > SimTime{} || near_.to < model_.end;
         const bool much_missing = far_.from > SimTime{} || far_.to < model_.end;
@@ -590,11 +590,11 @@ private:
         return text;
     }
 
-    const Outcome& outcome_;
+    const harness::Outcome& outcome_;
     const scenario::Resolved& settings_;
     const TimelineOptions& options_;
     const Model& model_;
-    const Names names_;
+    const harness::Names names_;
     const Chronicle log_;
     const Phrases phrases_;
     std::map<ProcessId, std::size_t> workers_;  ///< see number_of()
@@ -606,9 +606,9 @@ private:
 
 }  // namespace
 
-std::string page_data(const Outcome& outcome, const scenario::Resolved& settings,
+std::string page_data(const harness::Outcome& outcome, const scenario::Resolved& settings,
                       const TimelineOptions& options, const Model& model, std::size_t room) {
     return PageData(outcome, settings, options, model).fitting(room);
 }
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 using timeline::TraceRecord;
@@ -97,7 +97,7 @@ std::string rest_of(const TraceRecord& record) {
 
 }  // namespace
 
-void perfetto_json(const Outcome& outcome, const scenario::Resolved& settings,
+void perfetto_json(const harness::Outcome& outcome, const scenario::Resolved& settings,
                    const std::function<void(std::string_view)>& on_text) {
     const timeline::Model model = timeline::model_of(outcome, settings);
     const timeline::TraceRecords trace = timeline::trace_records_of(outcome, settings, model);
@@ -127,4 +127,4 @@ void perfetto_json(const Outcome& outcome, const scenario::Resolved& settings,
     out.flush();
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

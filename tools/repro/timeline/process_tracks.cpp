@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 namespace {
 
 /// Keys for the troubles that one process can have at the same time. They find the band that a
@@ -201,4 +201,4 @@ void ProcessTracks::finish() {
                      [](const FaultSpan& a, const FaultSpan& b) { return a.from < b.from; });
 }
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 
 /// Collects the roles and logs of servers, and what faults did to processes. Needs the events in
 /// the order of the log.
@@ -57,4 +57,4 @@ private:
     std::optional<std::size_t> fresh_;  ///< index of the fault whose effects are being logged
 };
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 namespace timeline {
 struct Model;
@@ -37,18 +37,18 @@ struct TimelineOptions {
 
 /// Returns one run as a page that needs no other files: HTML with its style and script. The outcome
 /// must have a log with messages. All text from outside is escaped.
-std::string timeline_html(const Outcome& outcome, const scenario::Resolved& settings,
+std::string timeline_html(const harness::Outcome& outcome, const scenario::Resolved& settings,
                           const TimelineOptions& options);
 
 /// Returns the same page for a model that does not come from the log, such as that of a recorded
 /// history.
-std::string timeline_html(const Outcome& outcome, const scenario::Resolved& settings,
+std::string timeline_html(const harness::Outcome& outcome, const scenario::Resolved& settings,
                           const TimelineOptions& options, const timeline::Model& model);
 
 /// Writes one run in the trace event format, for Perfetto and chrome://tracing. Each
 /// process has its own tracks, leases are async slices, and messages are flows. Calls `on_text`
 /// with one piece after the other.
-void perfetto_json(const Outcome& outcome, const scenario::Resolved& settings,
+void perfetto_json(const harness::Outcome& outcome, const scenario::Resolved& settings,
                    const std::function<void(std::string_view)>& on_text);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 namespace {
 
 using Phase = TraceRecord::Phase;
@@ -81,7 +81,8 @@ std::string_view text_of(Write::Fate fate) {
 
 class TraceBuilder {
 public:
-    TraceBuilder(const Outcome& outcome, const scenario::Resolved& settings, const Model& model)
+    TraceBuilder(const harness::Outcome& outcome, const scenario::Resolved& settings,
+                 const Model& model)
         : outcome_(outcome), names_(outcome, settings.plan), model_(model) {}
 
     TraceRecords build() {
@@ -280,8 +281,8 @@ private:
         }
     }
 
-    const Outcome& outcome_;
-    const Names names_;
+    const harness::Outcome& outcome_;
+    const harness::Names names_;
     const Model& model_;
     std::map<std::string, std::size_t, std::less<>> numbers_;  ///< indexes into `out_.names`
     TraceRecords out_;
@@ -291,9 +292,9 @@ private:
 
 }  // namespace
 
-TraceRecords trace_records_of(const Outcome& outcome, const scenario::Resolved& settings,
+TraceRecords trace_records_of(const harness::Outcome& outcome, const scenario::Resolved& settings,
                               const Model& model) {
     return TraceBuilder(outcome, settings, model).build();
 }
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::harness::timeline {
+namespace lockstep::repro::timeline {
 
 /// One event of the trace event format, before it becomes text. Unused fields are zero.
 struct TraceRecord {
@@ -39,7 +39,7 @@ struct TraceRecords {
     std::vector<TraceRecord> records;
 };
 
-TraceRecords trace_records_of(const Outcome& outcome, const scenario::Resolved& settings,
+TraceRecords trace_records_of(const harness::Outcome& outcome, const scenario::Resolved& settings,
                               const Model& model);
 
-}  // namespace lockstep::harness::timeline
+}  // namespace lockstep::repro::timeline

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 using Unjudged = Evidence::UnjudgedCalls;
@@ -144,4 +144,4 @@ void CallJudge::judge_caller(const Request& call, const Hold& hold, const Claim&
           call.at_worker, call.unanswered, call.at_store}});
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

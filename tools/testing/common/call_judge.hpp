@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Judges the calls of the outside service, which knows no tokens. A call is late if it takes
 /// effect after a later holder has begun its work. Only an idempotency key or a claim excuses that.
@@ -42,4 +42,4 @@ private:
     std::map<const Hold*, const Request*> after_release_;  ///< the first late call of its tasks
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -13,7 +13,7 @@
 #include <utility>
 
 namespace lockstep {
-namespace own {
+namespace tools::testing {
 namespace {
 
 /// Catch2 would break a long command into lines that cannot be pasted.
@@ -38,7 +38,7 @@ Rules rules_behind(const std::vector<std::string>& names) {
 }
 
 CheckResult saying(CheckResult::Kind kind, const std::string& text) {
-    return {kind, [lines = harness::wrapped(text, 0, report_width)] { return lines; }};
+    return {kind, [lines = text::wrapped(text, 0, report_width)] { return lines; }};
 }
 
 CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::string> names,
@@ -60,13 +60,13 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
         limits += fmt::format(
             " Late calls were accepted because of a claim: {}. That protects them only if the next "
             "holder looks at it.",
-            harness::printable(joined(evidence.claims)));
+            text::printable(joined(evidence.claims)));
     if (judges_exclusion && plan.has_common_keys)
         limits += " Declared: all holders choose the same idempotency keys.";
     if (judges_exclusion && !plan.harmless.empty())
-        limits += fmt::format(" Declared harmless: {}.", harness::printable(joined(plan.harmless)));
+        limits += fmt::format(" Declared harmless: {}.", text::printable(joined(plan.harmless)));
     if (!limits.empty()) text += (how.empty() ? "." : "") + limits;
-    text = harness::wrapped(text, 0, report_width);
+    text = text::wrapped(text, 0, report_width);
     if (std::string unjudged = unjudged_text(unjudged_updates(evidence, names));
         !unjudged.empty()) {
         unjudged.pop_back();
@@ -87,9 +87,9 @@ std::string why_no_repeat() {
            "threads. Use me.shared<T>(), me.now() and me.random() instead";
 }
 
-}  // namespace own
+}  // namespace tools::testing
 
-Runs::Runs(std::shared_ptr<own::Search> search) : search_(std::move(search)) {}
+Runs::Runs(std::shared_ptr<tools::testing::Search> search) : search_(std::move(search)) {}
 
 CheckResult Runs::check(const Promise& promise) const {
     return search_->check(promise.names_);
@@ -97,7 +97,7 @@ CheckResult Runs::check(const Promise& promise) const {
 
 std::string Runs::report_with_repro(const Promise& promise) const {
     std::string report = search_->report_with_repro(promise.names_);
-    own::repeat_long_command(report);
+    tools::testing::repeat_long_command(report);
     return report;
 }
 
@@ -125,10 +125,10 @@ std::ostream& operator<<(std::ostream& out, const CheckResult& result) {
 }
 
 Promise::Promise(std::string_view name) : names_{std::string(name)} {}
-MutualExclusion::MutualExclusion() : Promise(own::mutual_exclusion) {}
-NoLostGrant::NoLostGrant() : Promise(own::no_lost_grant) {}
-NoLostUpdate::NoLostUpdate() : Promise(own::no_lost_update) {}
-NoViolation::NoViolation() : Promise(own::no_violation) {}
+MutualExclusion::MutualExclusion() : Promise(tools::testing::mutual_exclusion) {}
+NoLostGrant::NoLostGrant() : Promise(tools::testing::no_lost_grant) {}
+NoLostUpdate::NoLostUpdate() : Promise(tools::testing::no_lost_update) {}
+NoViolation::NoViolation() : Promise(tools::testing::no_violation) {}
 
 Promise operator&&(Promise first, const Promise& second) {
     first.names_.insert(first.names_.end(), second.names_.begin(), second.names_.end());
@@ -139,8 +139,8 @@ bool Promise::match(const Runs& runs) const {
     matched_ = std::make_shared<CheckResult>(runs.check(*this));
     if (!*matched_) return false;
     // Without a connection, as when Catch2 was included after Lockstep, nobody has shown the list.
-    const std::string report = own::has_framework() ? "" : matched_->text();
-    if (const std::size_t list = report.find(own::not_judged); list != std::string::npos)
+    const std::string report = tools::testing::has_framework() ? "" : matched_->text();
+    if (const std::size_t list = report.find(tools::testing::not_judged); list != std::string::npos)
         fmt::print(stderr, "{}\n", report.substr(list));
     return true;
 }
@@ -148,7 +148,7 @@ bool Promise::match(const Runs& runs) const {
 std::string Promise::toString() const {
     if (!matched_) return joined(names_);
     const std::string report = matched_->text();
-    own::repeat_long_command(report);
+    tools::testing::repeat_long_command(report);
     return "\n" + report;
 }
 

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 // A turn never ends if it has outlasted both limits, and also four of the longest turns so far.
@@ -303,8 +303,8 @@ void EndJudge::object(const Strand& strand) {
         strand.is_blocked
             ? std::string("It waits for a lock or a task, and nobody will end that wait.")
             : fmt::format("It has made {} calls in {} since any turn ended, without a fault.",
-                          harness::grouped(strand.idle_calls),
-                          harness::long_span_text(run_.now() - last_end_));
+                          text::grouped(strand.idle_calls),
+                          text::long_span_text(run_.now() - last_end_));
     const char* advice =
         is_service(strand)
             ? " A promise about the end needs workers that finish. Leave the loop when "
@@ -318,4 +318,4 @@ void EndJudge::object(const Strand& strand) {
         "never ends its turn" + (held.empty() ? "" : ", and keeps " + joined(held)), what + advice);
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

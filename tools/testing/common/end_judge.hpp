@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 class Run;
 
@@ -80,4 +80,4 @@ private:
     Duration last_end_;  ///< of a turn, or the stop
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -9,7 +9,7 @@
 #include <typeindex>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// What runs have put at risk. A promise passes only if they could have broken it.
 struct Evidence {
@@ -87,4 +87,4 @@ struct Evidence {
     }
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 const std::string& name_of(Actor actor) {
     static const std::vector<std::string> names = [] {
@@ -37,4 +37,4 @@ void Journal::object(Objection objection) {
     on_objection(objections_.back());
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

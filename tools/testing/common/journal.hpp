@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// A worker's number from 0, or one of the values below.
 using Actor = std::uint32_t;
@@ -95,4 +95,4 @@ private:
     std::vector<Objection> objections_;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

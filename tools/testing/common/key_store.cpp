@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <tuple>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 void wrong_type(std::string_view key) {
     throw std::invalid_argument(
@@ -102,4 +102,4 @@ bool KeyStore::decide_at_key(Request& request) {
     return writes;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Which requests of the store have their token checked.
 enum class Checking : std::uint8_t { All, Writes, None };
@@ -53,4 +53,4 @@ private:
     std::uint64_t calls_ = 0;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -17,7 +17,7 @@
 // NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming)
 extern "C" [[gnu::weak]] void __sanitizer_set_death_callback(void (*callback)());
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 constexpr std::array caught_signals{SIGSEGV, SIGABRT, SIGFPE,  SIGILL,
@@ -120,4 +120,4 @@ void with_last_words(const std::function<std::string()>& tell, const std::functi
     }
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -3,7 +3,7 @@
 #include <functional>
 #include <string>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Calls `runs`, which runs the user's code. If that ends by a fatal signal or an exception, prints
 /// what `tell` returns, and names a stack overflow. The test framework then reports the failure as
@@ -13,4 +13,4 @@ void with_last_words(const std::function<std::string()>& tell, const std::functi
 /// A worker has made a call.
 void sign_of_life();
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 constexpr std::uint64_t most_polls = 100'000;
@@ -249,4 +249,4 @@ void Life::shared_as_bytes(const std::type_info& type, std::span<const std::byte
     run_.promises.share(type).bytes = bytes;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

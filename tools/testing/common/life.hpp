@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// One life of one worker: what its calls mean, and what the judges learn of them. A search derives
 /// from this, and decides how long each call takes and how it ends. life.cpp has the turns and
@@ -165,4 +165,4 @@ private:
     Test::Turn turn_;  ///< with this life's copy of the captures
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -8,7 +8,7 @@
 #include <stdexcept>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 constexpr std::size_t longest_text = 1'024;
@@ -17,11 +17,11 @@ constexpr std::chrono::hours longest_limit(24 * 365);
 void check_text(const char* what, std::string_view text, std::size_t shortest) {
     const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
     if (text.size() >= shortest && text.size() <= longest_text &&
-        std::ranges::none_of(text, is_control) && is_utf8(text))
+        std::ranges::none_of(text, is_control) && text::is_utf8(text))
         return;
     throw ClientError(fmt::format(
         "{} \"{}\" is invalid; expected {} to 1,024 bytes, in UTF-8 and without control characters",
-        what, harness::printable(text.substr(0, 40)), shortest));
+        what, text::printable(text.substr(0, 40)), shortest));
 }
 
 Duration limit_of(std::chrono::nanoseconds wait) {
@@ -240,4 +240,4 @@ std::optional<Leader> Life::watch(std::string_view name, Token seen, std::chrono
     return leader;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -7,7 +7,7 @@
 #include <cstring>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 using Kind = Request::Kind;
@@ -322,4 +322,4 @@ Answer Life::call_service(std::string_view name, const RemoteCall& call, std::an
     return answer;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

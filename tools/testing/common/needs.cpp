@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 constexpr std::string_view advice_on_calls =
@@ -200,12 +200,11 @@ std::string unjudged_text(const std::vector<Need>& needs) {
     std::string out;
     for (const auto& [advice, texts] : texts_by_advice) {
         for (const std::string& text : texts)
-            out += harness::wrapped(std::string(not_judged) + harness::printable(text), 0,
-                                    report_width) +
+            out += text::wrapped(std::string(not_judged) + text::printable(text), 0, report_width) +
                    "\n";
         out += advice;
     }
     return out;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

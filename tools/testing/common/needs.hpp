@@ -8,7 +8,7 @@
 #include <vector>
 
 /// What the runs of a user's workers must show, before a matcher or a command lets them pass.
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// One run may raise a need, and another meet it. So `subject` is the same in all runs.
 struct Need {
@@ -46,4 +46,4 @@ inline constexpr std::string_view how_to_declare_harmless =
     "If such a request does no harm without the lock, say so after workers():\n"
     "    .harmless(\"the beginning of its text or key\")";
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

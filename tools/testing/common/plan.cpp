@@ -9,17 +9,17 @@
 
 namespace lockstep {
 
-bool own::Plan::has(StatedPromise::When when) const {
-    return std::ranges::count(promises, when, &StatedPromise::when) > 0;
+bool tools::testing::Plan::has(tools::testing::StatedPromise::When when) const {
+    return std::ranges::count(promises, when, &tools::testing::StatedPromise::when) > 0;
 }
 
-bool own::Plan::is_harmless(std::string_view request) const {
+bool tools::testing::Plan::is_harmless(std::string_view request) const {
     return std::ranges::any_of(harmless,
                                [&](const std::string& name) { return request.starts_with(name); });
 }
 
-using own::Plan;
-using When = own::StatedPromise::When;
+using tools::testing::Plan;
+using When = tools::testing::StatedPromise::When;
 
 Test::Test(std::string_view scenario)
     : plan_(std::make_shared<Plan>(Plan{std::string(scenario)})) {}
@@ -35,9 +35,9 @@ Test Test::changed(const std::function<void(Plan&)>& change) const {
 Test Test::workers(int count, Turn turn) const {
     return changed([&](Plan& plan) {
         const std::size_t all = plan.turns.size() + static_cast<std::size_t>(count);
-        if (count < 1 || all > own::most_workers) {
+        if (count < 1 || all > tools::testing::most_workers) {
             plan.mistake = fmt::format("workers({}, ...): expected 1 to {} workers in all", count,
-                                       own::most_workers);
+                                       tools::testing::most_workers);
             return;
         }
         plan.first_of_kind.resize(all, plan.turns.size());
@@ -61,7 +61,7 @@ Test Test::with(const Changes& changes) const {
 }
 
 Test Test::common_keys() const {
-    return changed([](own::Plan& plan) { plan.has_common_keys = true; });
+    return changed([](tools::testing::Plan& plan) { plan.has_common_keys = true; });
 }
 
 Test Test::harmless(std::string_view name) const {

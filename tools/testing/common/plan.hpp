@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 inline constexpr std::size_t most_workers = 26;
 
@@ -65,4 +65,4 @@ struct Pace {
     }
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -11,7 +11,7 @@
 #include <exception>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 using When = StatedPromise::When;
@@ -111,7 +111,7 @@ void PromiseJudge::give_up_goals(std::uint64_t calls) {
         if (promise.when != When::Eventually || reached_.contains(i) || is_true(i, true)) continue;
         object(promise.name, nobody, fmt::format("\"{}\" never comes true", promise.name),
                fmt::format("{} The workers had made {} calls since the last fault.", sight_text(),
-                           harness::grouped(calls)),
+                           text::grouped(calls)),
                true);
     }
 }
@@ -269,4 +269,4 @@ void PromiseJudge::object(std::string kind, Actor actor, const std::string& text
                      story_before(last), is_about_end});
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

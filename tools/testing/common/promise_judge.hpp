@@ -13,7 +13,7 @@
 #include <typeindex>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// The rule Own: the promises that the user has stated, checks, assertions and exceptions.
 class PromiseJudge final : State {
@@ -82,4 +82,4 @@ private:
     mutable Sight sight_;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

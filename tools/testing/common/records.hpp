@@ -17,7 +17,7 @@
 #include <vector>
 
 /// What the judges know about grants and requests.
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 class Life;
 struct Request;
@@ -143,4 +143,4 @@ std::string text_of(const std::any& value);
 /// Returns "balance = 3", or the key alone for a value that is neither a number nor a text.
 std::string key_and_value(const std::string& key, const std::any& value);
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 std::string decision_text(const Request& request, bool took_effect) {
@@ -94,4 +94,4 @@ void Run::count(const Request& request) {
     }
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// All that the workers of one run have in common, whichever search makes the run.
 class Run : public Journal {
@@ -50,4 +50,4 @@ private:
     CallJudge calls_;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

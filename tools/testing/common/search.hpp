@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Catch2 wraps longer lines.
 inline constexpr std::size_t report_width = 76;
@@ -51,4 +51,4 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
 /// Returns "does not repeat: ...", with advice.
 std::string why_no_repeat();
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

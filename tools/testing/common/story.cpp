@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 constexpr std::size_t lines_of_a_story = 24;
@@ -103,17 +103,17 @@ std::string story_of(const Run& run, const Journal::Objection& objection) {
     std::string story;
     for (const std::size_t at : told) {
         const Journal::Line& line = run.lines()[at - 1];
-        std::string text = harness::wrapped(
-            (line.weight == Journal::Weight::Fault ? "FAULT: " : "") +
-                harness::printable(line.text()) + (at == told.back() ? "  <-_decisive" : ""),
-            column_of_text, report_width);
+        std::string text = text::wrapped((line.weight == Journal::Weight::Fault ? "FAULT: " : "") +
+                                             text::printable(line.text()) +
+                                             (at == told.back() ? "  <-_decisive" : ""),
+                                         column_of_text, report_width);
         if (at == told.back()) text[text.rfind('_')] = ' ';
-        story += fmt::format("{:>10}  {:<8}  {}\n", harness::seconds_text(line.at.ns),
+        story += fmt::format("{:>10}  {:<8}  {}\n", text::seconds_text(line.at.ns),
                              name_of(line.actor), text);
     }
     if (told.size() < all)
-        story += fmt::format("shown      {} of the run's {} steps\n", told.size(),
-                             harness::grouped(all));
+        story +=
+            fmt::format("shown      {} of the run's {} steps\n", told.size(), text::grouped(all));
     return story;
 }
 
@@ -123,10 +123,10 @@ std::string report_of(const Run& run, const Journal::Objection& objection, const
                       const std::string& more_cause) {
     return fmt::format("FAIL {}  {}\n{}\n{}cause      {}\n", where,
                        titles.at(static_cast<std::size_t>(objection.rule)),
-                       harness::wrapped(harness::printable(objection.harm), 0, report_width),
+                       text::wrapped(text::printable(objection.harm), 0, report_width),
                        story_of(run, objection),
-                       harness::wrapped(harness::printable(objection.cause + more_cause),
-                                        column_of_cause, report_width));
+                       text::wrapped(text::printable(objection.cause + more_cause), column_of_cause,
+                                     report_width));
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// The turns of one life of a worker, or one task that it has spawned.
 struct Strand {
@@ -65,4 +65,4 @@ struct Strand {
     std::uint64_t idle_calls = 0;  ///< since the stop, or since any turn has ended
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

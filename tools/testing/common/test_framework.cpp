@@ -9,7 +9,7 @@
 #include <stdexcept>
 #include <string_view>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 struct Connection {
@@ -32,7 +32,7 @@ std::string catch_filter(const std::string& name) {
         filter += letter;
     }
     const bool plain = filter.find_first_of("\\$`!") == std::string::npos;
-    return plain ? '"' + filter + '"' : harness::shell_word(filter);
+    return plain ? '"' + filter + '"' : text::shell_word(filter);
 }
 
 }  // namespace
@@ -81,7 +81,7 @@ std::string variable(const char* name) {
 }
 
 std::string command_of_this_test() {
-    std::string program = harness::shell_word(program_invocation_name);
+    std::string program = text::shell_word(program_invocation_name);
     std::string name;
     try {
         if (connection().current != nullptr) name = connection().current();
@@ -93,4 +93,4 @@ std::string command_of_this_test() {
                                                                  : " --gtest_filter=" + name);
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Returns the command that runs the current test alone: `./tests "no payment is lost"`.
 std::string command_of_this_test();
@@ -21,4 +21,4 @@ void show_despite_pass(const std::string& text);
 /// Returns "" if the environment has no such variable.
 std::string variable(const char* name);
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

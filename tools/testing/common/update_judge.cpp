@@ -6,7 +6,7 @@
 #include <bit>
 #include <span>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 /// Returns the grant of `request` for a lock under which `other` was made, too, or null.
@@ -286,4 +286,4 @@ std::string UpdateJudge::why_not_refused(const Request& late, const Request& new
         who(late), late.token, who(newer), newer.token);
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// What the judges must know about the world of a run.
 struct Setting {
@@ -75,4 +75,4 @@ inline const std::string& who(const Request& request) {
     return name_of(request.worker);
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

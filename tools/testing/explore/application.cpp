@@ -22,7 +22,7 @@
 #include <span>
 #include <variant>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 using properties::PropertyId;
@@ -122,7 +122,7 @@ void leave_out_undemanded(const std::vector<std::string>& demands, const Evidenc
 
 std::string kind_of(const Journal::Objection& objection) {
     const std::string kind = world::fingerprint_words(objection.kind, true);
-    return std::string(objection.is_about_end ? harness::at_end_kind : "") +
+    return std::string(objection.is_about_end ? repro::at_end_kind : "") +
            (kind.empty() ? "unnamed" : kind);
 }
 
@@ -270,4 +270,4 @@ void Application::report(harness::Outcome& outcome) {
             report_of(*this, *failed, fmt::format("{} seed {}", plan.scenario, settings.seed));
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

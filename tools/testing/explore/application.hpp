@@ -10,7 +10,7 @@
 #include <memory>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// A base class, because the evidence must exist before the run that refers to it.
 struct OwnEvidence {
@@ -61,4 +61,4 @@ private:
 
 Setting setting_of(const scenario::Resolved& settings);
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -37,7 +37,7 @@
 #include <utility>
 
 namespace lockstep {
-namespace own {
+namespace tools::testing {
 namespace {
 
 using properties::PropertyId;
@@ -63,14 +63,14 @@ public:
 
 private:
     struct Failure {
-        harness::Fingerprint why;
+        repro::Fingerprint why;
         std::uint64_t seed = 0;  ///< the first one that fails in this way
         bool expected = false;   ///< by the scenario
         std::string report = {};
         /// A store without full fencing has accepted a late write. That violates no property,
         /// because the store has promised nothing else. But it breaks MutualExclusion().
         bool is_unfenced_write = false;
-        std::optional<harness::Repro> shrunk = {};
+        std::optional<repro::Repro> shrunk = {};
     };
 
     void take_seed_from_environment();
@@ -114,7 +114,7 @@ private:
     Evidence evidence_;
     harness::Tally tally_{"", {}};
     /// Of settings that may be too tight, each with its seed.
-    std::vector<std::tuple<PropertyId, harness::Verdict, std::uint64_t>> doubts_;
+    std::vector<std::tuple<PropertyId, harness::OverallVerdict, std::uint64_t>> doubts_;
     Risks risks_;
 };
 
@@ -163,7 +163,7 @@ void Exploration::take_seed_from_environment() {
 void Exploration::take_repro_from_environment() {
     const std::string path = variable("LOCKSTEP_REPRO");
     if (path.empty()) return;
-    const auto repro = harness::load_repro(path);
+    const auto repro = repro::load_repro(path);
     if (!repro) {
         invalid_ = "LOCKSTEP_REPRO: " + harness::error_text(repro.error());
         return;
@@ -215,7 +215,7 @@ harness::Outcome Exploration::judge_seed(std::uint64_t seed) {
     count(outcome);
     digests_[seed] = outcome.digest;
     const std::size_t known = failures_.size();
-    for (const harness::Fingerprint& why : harness::fingerprints(outcome)) {
+    for (const repro::Fingerprint& why : repro::fingerprints(outcome)) {
         const bool expected = why.property && tally_.demands().expects(*why.property);
         const auto same = [&](const Failure& f) { return f.why == why && f.expected == expected; };
         if (std::ranges::none_of(failures_, same)) failures_.push_back({why, seed, expected});
@@ -283,8 +283,8 @@ CheckResult Exploration::check(std::vector<std::string> names) {
     }
     blamed_ = invalid_.empty() ? failure : nullptr;
     if (!invalid_.empty()) return saying(Invalid, "INVALID: " + invalid_);
-    harness::Verdict verdict;
-    if (failure != nullptr) verdict.add(Status::Failed, to_string(failure->why));
+    harness::OverallVerdict verdict;
+    if (failure != nullptr) verdict.add(Status::Failed, repro::to_string(failure->why));
     for (const auto& [id, of_run, seed] : doubts_)
         if (is_demanded(names, id, "", evidence_)) {
             verdict.merge(of_run, fmt::format("INCONCLUSIVE: seed {}: ", seed));
@@ -341,7 +341,7 @@ std::string Exploration::settle(const std::vector<std::string>& names,
         std::ranges::none_of(tally_.faults(),
                              [](const auto& kind) { return kind.second.started > 0; }))
         return "no fault of the scenario was ever injected; check their aims, times and triggers";
-    if (harness::Verdict all; std::ranges::none_of(listed_later, &Need::is_open)) {
+    if (harness::OverallVerdict all; std::ranges::none_of(listed_later, &Need::is_open)) {
         settled.add_to(all);
         if (!all.has_passed()) return all.texts(all.status()).front();
     }
@@ -370,14 +370,13 @@ std::string Exploration::stop_if_asked(const scenario::Scenario& told, std::uint
 
 /// Returns a report if the promise about the end holds in a longer run of the seed, or else "".
 std::string Exploration::lack_of_time(const Failure& failure) const {
-    if (!failure.why.kind.starts_with(harness::at_end_kind) ||
-        !plan_.has(StatedPromise::When::AtEnd))
+    if (!failure.why.kind.starts_with(repro::at_end_kind) || !plan_.has(StatedPromise::When::AtEnd))
         return "";
     scenario::Scenario longer = scenario_;
     const Duration quiet = scenario_.run.quiet.value_or(Duration()) + scenario_.run.faults_for +
                            std::max(time_for_a_second_chance, time_for_goals(plan_, job_->pace));
     longer.run.quiet = std::min(quiet, scenario::limits::longest);
-    if (std::ranges::count(harness::fingerprints(harness::run(longer, failure.seed)), failure.why) >
+    if (std::ranges::count(repro::fingerprints(harness::run(longer, failure.seed)), failure.why) >
         0)
         return "";
     const harness::Outcome outcome = harness::run(scenario_, failure.seed);
@@ -385,11 +384,11 @@ std::string Exploration::lack_of_time(const Failure& failure) const {
     const std::string text = fmt::format(
         "{}, because time ran out. The run was too short: it ended after {}, and the promise holds "
         "if the workers get {} without faults. State it with eventually(), or set run.quiet.",
-        first ? first->evidence : "", harness::long_span_text(outcome.simulated),
-        harness::long_span_text(quiet));
+        first ? first->evidence : "", text::long_span_text(outcome.simulated),
+        text::long_span_text(quiet));
     const std::string line = repeat_line(failure.seed);
     return fmt::format("FAIL {} seed {}  OWN-1 OwnPromises\n{}\n{}", plan_.scenario, failure.seed,
-                       harness::wrapped(text, 0, report_width),
+                       text::wrapped(text, 0, report_width),
                        line.empty() ? "" : "reproduce\n" + line);
 }
 
@@ -401,26 +400,26 @@ std::string Exploration::tell(Failure& failure) const {
                        ? harness::failing_control_of(scenario_, run_seed(scenario_), run_seed)
                        : std::nullopt;
     if (control && control->lacks_failure_of(failure.why.property)) control.reset();
-    const harness::FailureToTell asked{
+    const repro::FailureToTell asked{
         control ? &control->scenario : &scenario_, {}, failure.seed, failure.why};
-    harness::ShrunkFailure told;
+    repro::ShrunkFailure told;
     if (shrinks_) {
-        harness::ShrinkOptions options;
+        repro::ShrinkOptions options;
         options.budget = std::chrono::minutes(2);
         options.most_tries = most_shrinking_tries;
-        told = harness::shrink_and_explain(asked, options);
+        told = repro::shrink_and_explain(asked, options);
         if (told.facts.doubt.empty()) failure.shrunk = told.repro;
     } else {
         told.shrunk.scenario = *asked.scenario;
         told.shrunk.seed = told.facts.seed = failure.seed;
         told.facts.scenario = scenario_.name;
-        harness::tell_without_repro(asked, told);
+        repro::tell_without_repro(asked, told);
     }
     if (control) told.facts.control = control_text(*control);
     // The line below shows this very story again.
     told.facts.again = told.facts.story_of = told.facts.never_passes = "";
     told.facts.fingerprint.clear();  // only known.toml needs it; C++ tests have no such file
-    std::string report = harness::failure_report(told.facts, {}, report_width);
+    std::string report = repro::failure_report(told.facts, {}, report_width);
     const std::string line = repeat_line(failure.seed);
     if (!line.empty()) report += "reproduce\n" + line;
     if (!variable("LOCKSTEP_BREAK").empty() && harness::is_debugged())
@@ -448,16 +447,16 @@ std::string Exploration::report_with_repro(const std::vector<std::string>& names
     outcome.seed = blamed_->seed;
     outcome.digest = digests_.at(outcome.seed);
     // A failed assertion of the test framework has no fingerprint.
-    const harness::Fingerprint why = blamed_->why == harness::Fingerprint()
-                                         ? harness::Fingerprint{PropertyId::Own1, ""}
-                                         : blamed_->why;
-    const harness::Repro repro = blamed_->shrunk.value_or(harness::make_repro(
+    const repro::Fingerprint why = blamed_->why == repro::Fingerprint()
+                                       ? repro::Fingerprint{PropertyId::Own1, ""}
+                                       : blamed_->why;
+    const repro::Repro repro = blamed_->shrunk.value_or(repro::make_repro(
         scenario::pinned(scenario_, harness::resolve(scenario_, outcome.seed)), outcome, why));
     const Result<std::string> path =
         !repro_path_.empty()
             ? repro_path_
-            : harness::keep_repro(repro, std::filesystem::absolute(".lockstep/repros"),
-                                  harness::repro_name(scenario_.name, why, outcome.seed));
+            : repro::keep_repro(repro, std::filesystem::absolute(".lockstep/repros"),
+                                repro::repro_name(scenario_.name, why, outcome.seed));
     if (!report.ends_with('\n')) report += '\n';
     if (!path) return report + harness::error_text(path.error()) + "\n";
     // The scenario's name and a seed do not say what was drawn, so the file takes their place.
@@ -466,18 +465,18 @@ std::string Exploration::report_with_repro(const std::vector<std::string>& names
         report.replace(0, end, "FAIL " + std::filesystem::path(path.value()).filename().string());
     report.erase(std::min(report.rfind("reproduce\nLOCKSTEP_SEED="), report.size()));
     return fmt::format("{}reproduce\nLOCKSTEP_REPRO={} {}\n", report,
-                       harness::shell_word(path.value()), command_);
+                       text::shell_word(path.value()), command_);
 }
 
 }  // namespace
-}  // namespace own
+}  // namespace tools::testing
 
 Runs Test::explore(std::uint64_t seeds, std::uint64_t first_seed) const {
-    return Runs(std::make_shared<own::Exploration>(plan_, first_seed, seeds, true));
+    return Runs(std::make_shared<tools::testing::Exploration>(plan_, first_seed, seeds, true));
 }
 
 Runs Test::run(std::uint64_t seed) const {
-    return Runs(std::make_shared<own::Exploration>(plan_, seed, 1, false));
+    return Runs(std::make_shared<tools::testing::Exploration>(plan_, seed, 1, false));
 }
 
 }  // namespace lockstep

@@ -26,7 +26,7 @@
 #include <utility>
 
 namespace lockstep {
-namespace own {
+namespace tools::testing {
 namespace {
 
 using properties::PropertyId;
@@ -201,7 +201,7 @@ void demand_evidence(const Plan& plan, Evidence evidence, const std::vector<std:
 }
 
 KnownPlan::KnownPlan(std::shared_ptr<Job> job) : job_(std::move(job)) {
-    services::add_all_services();
+    program::add_all_services();
     harness::own_workers().push_front(worker_for(worker_of_test, job_));
 }
 
@@ -225,14 +225,16 @@ Result<scenario::Scenario> KnownPlan::load(const std::string& last_words) const 
     return loaded;
 }
 
-}  // namespace own
+}  // namespace tools::testing
 
 void add_workload(const std::string& name, const Test& test) {
-    own::add_job(name, std::make_shared<own::Job>(own::Job{own::Plan::of(test)}));
+    tools::testing::add_job(name, std::make_shared<tools::testing::Job>(
+                                      tools::testing::Job{tools::testing::Plan::of(test)}));
 }
 
 void add_workload(const std::string& name, const Test& test, const Promise& promise) {
-    own::add_job(name, std::make_shared<own::Job>(own::Job{own::Plan::of(test), promise.names_}));
+    tools::testing::add_job(name, std::make_shared<tools::testing::Job>(tools::testing::Job{
+                                      tools::testing::Plan::of(test), promise.names_}));
 }
 
 }  // namespace lockstep

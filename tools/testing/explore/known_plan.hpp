@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// A test as the simulator runs it, and what its runs in this process have shown.
 struct Job {
@@ -54,4 +54,4 @@ private:
     std::shared_ptr<Job> job_;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -10,7 +10,7 @@
 #include <map>
 #include <variant>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 bool has_unfenced_write(const harness::Outcome& outcome) {
     return outcome.effects[harness::Effect::RunsWithAcceptedLateWrite] > 0 &&
@@ -31,7 +31,7 @@ std::string unfenced_write_report(const scenario::Scenario& scenario, std::uint6
         if (write->token < seen) {
             text = fmt::format(
                 "At {} s, {} accepted a write with token {} after it had seen token {}.",
-                harness::seconds_text(logged.at.ns),
+                text::seconds_text(logged.at.ns),
                 outcome.process_names.at(logged.process.value - 1), write->token.value, seen.value);
             break;
         }
@@ -41,7 +41,7 @@ std::string unfenced_write_report(const scenario::Scenario& scenario, std::uint6
         " So a former holder wrote after a later one had used the store. A store refuses that "
         "only with tokens, and with resource.fencing = \"fenced\".";
     return fmt::format("FAIL {} seed {}  mutual exclusion\n{}\n", scenario.name, seed,
-                       harness::wrapped(text, 0, report_width));
+                       text::wrapped(text, 0, report_width));
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <map>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// What observers are told about each lock. Few simulated services have values, so this follows the
 /// workers. A leader that has died or lost its lock stays for one more lease, or until a successor.
@@ -39,4 +39,4 @@ private:
     std::map<LockId, Shown> shown_;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

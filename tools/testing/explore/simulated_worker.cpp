@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 using events::AcquireOutcome;
@@ -287,4 +287,4 @@ std::unique_ptr<workloads::Workload> Application::make_worker() {
     return std::make_unique<UsersWorkload>(*this);
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

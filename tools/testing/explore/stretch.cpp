@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 /// A run may be this many times as long as the scenario says before the service is slowed.
@@ -66,4 +66,4 @@ std::vector<std::string> stretched(const scenario::Scenario& scenario, const Pla
     return sets;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

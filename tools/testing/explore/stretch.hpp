@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Returns the settings with which drawn faults last for several turns of these workers, and with
 /// which the workers then have time for their goals. None if the scenario draws no faults.
@@ -19,4 +19,4 @@ std::vector<std::string> stretched(const scenario::Scenario& scenario, const Pla
 /// A quiet period in which the workers can reach their goals, even with the longest rests.
 Duration time_for_goals(const Plan& plan, const Pace& pace);
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

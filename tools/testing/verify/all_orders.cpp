@@ -8,7 +8,7 @@
 #include <span>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 constexpr std::uint64_t room_for_faults = 15;  // the low bits of a slot
@@ -289,4 +289,4 @@ bool AllOrders::steer(IdealWorld& world) {
     return true;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// The states that a search has seen, each with the most faults that it could still place there.
 class SeenStates {
@@ -91,4 +91,4 @@ private:
     bool is_quiet_ = false;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

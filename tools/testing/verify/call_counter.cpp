@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 /// A turn with more different calls has a loop that repeats none.
@@ -68,4 +68,4 @@ void CallCounter::clear() {
     has_new_name_ = recurs_ = has_looped_ = false;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

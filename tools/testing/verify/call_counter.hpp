@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Counts the calls of one turn or task, to find its loops. It only asks whether two names are
 /// equal, so other names give the same loops.
@@ -60,4 +60,4 @@ private:
     std::uint64_t path_ = 0;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -7,10 +7,10 @@
 #include <array>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
-using harness::counted;
+using text::counted;
 
 std::vector<std::string> kinds_left_out(Faults kinds) {
     constexpr std::array names{"crashes",  "pauses",       "expired leases", "lost requests",
@@ -69,7 +69,7 @@ std::string coverage_text(const Coverage& covered, const Ground& ground,
     if (covered.swept_in_loops < covered.calls_in_loops)
         text += fmt::format(" Of {} in later rounds, {} met each single fault.",
                             counted(covered.calls_in_loops, "call"),
-                            harness::grouped(covered.swept_in_loops));
+                            text::grouped(covered.swept_in_loops));
     if (covered.spared_after_stop > 0)
         text += fmt::format(
             " Because of at_end, no fault met {} that only the stop of the workers brought.",
@@ -80,8 +80,8 @@ std::string coverage_text(const Coverage& covered, const Ground& ground,
     if (ground.habits.read_clocks)
         text += fmt::format(
             " Wall clocks differed by {}, and no clock drifted or jumped.",
-            ground.skew > Duration() ? "up to " + harness::span_text(ground.skew) : "nothing");
+            ground.skew > Duration() ? "up to " + text::span_text(ground.skew) : "nothing");
     return text;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// What a search has tried, and each limit that has cut it.
 struct Coverage {
@@ -30,4 +30,4 @@ std::string coverage_text(const Coverage& covered, const Ground& ground,
 /// "no fault", "up to 2 faults"
 std::string up_to(std::uint64_t faults);
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

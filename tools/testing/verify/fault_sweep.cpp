@@ -9,7 +9,7 @@
 #include <charconv>
 #include <set>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 constexpr std::uint64_t least_reach = 80;
@@ -144,4 +144,4 @@ bool FaultSweep::steer(IdealWorld& world) {
     return true;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

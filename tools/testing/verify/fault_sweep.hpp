@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Single faults for the calls that the search of all orders has not struck: those in the later
 /// rounds of a loop, in later turns, and after the stop. Each run takes the calm order, and has one
@@ -68,4 +68,4 @@ private:
     std::uint64_t steps_after_stop_ = 0;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

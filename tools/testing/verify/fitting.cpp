@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 using Words = std::initializer_list<std::string_view>;
@@ -58,8 +58,8 @@ std::string fit_to_setting(Ground& ground, std::string_view key, std::string_vie
 }  // namespace
 
 std::optional<Duration> time_in(std::string_view text) {
-    auto time = harness::read_length(text);
-    if (!time) time = harness::read_length(std::string(text) + "s");
+    auto time = text::read_length(text);
+    if (!time) time = text::read_length(std::string(text) + "s");
     return time && *time >= Duration() && *time <= seconds(1'000'000'000) ? time : std::nullopt;
 }
 
@@ -126,4 +126,4 @@ std::string objection_to(const Plan& plan, const std::vector<std::string>& names
     return "";
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

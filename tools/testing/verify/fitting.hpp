@@ -8,7 +8,7 @@
 #include <vector>
 
 /// verify() has no scenarios, and so cannot judge each test that explore() can.
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Takes the lease and the timeout from the test's settings. Each function returns why verify()
 /// must refuse, or "".
@@ -19,4 +19,4 @@ std::string objection_to(const Plan& plan, const std::vector<std::string>& names
 /// Reads "1.5s", "200ms", "2m" or "1h". A bare number means seconds.
 std::optional<Duration> time_in(std::string_view text);
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

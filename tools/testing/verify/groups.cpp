@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 std::vector<Workers> groups_in(const Run& run) {
     const std::vector<std::size_t>& kinds = run.plan.first_of_kind;
@@ -41,4 +41,4 @@ std::uint64_t calls_of_a_turn(const Ground& ground) {
     return calls;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -9,7 +9,7 @@
 /// Workers that have nothing to do with each other multiply the orders, and take each other's share
 /// of the random faults. So each group of related workers first gets a search of its own. The
 /// search of all workers follows, so a wrong grouping hides nothing.
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// Returns the groups of kinds of workers that have used the same locks, keys and services.
 std::vector<Workers> groups_in(const Run& run);
@@ -17,4 +17,4 @@ std::vector<Workers> groups_in(const Run& run);
 /// Returns about how many calls the workers of Ground::cast make while each ends one turn.
 std::uint64_t calls_of_a_turn(const Ground& ground);
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 using Weight = Journal::Weight;
@@ -418,4 +418,4 @@ std::string IdealLife::new_id() {
     return Life::new_id();
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

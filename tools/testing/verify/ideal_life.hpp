@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 class IdealWorld;
 
@@ -120,4 +120,4 @@ private:
     bool shares_ = false;      ///< it may keep a reference to what is shared
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -9,7 +9,7 @@
 #include <span>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 using What = Move::What;
@@ -396,7 +396,7 @@ Duration IdealWorld::lead_of_clock(Actor worker) {
     const bool is_ahead = ground.skew > Duration() && pick(worker, 2, false, worker) == 1;
     if (is_ahead)
         note(worker, Weight::Trouble, [skew = ground.skew] {
-            return fmt::format("has a wall clock that is {} ahead", harness::span_text(skew));
+            return fmt::format("has a wall clock that is {} ahead", text::span_text(skew));
         });
     return lead.emplace(is_ahead ? ground.skew : Duration());
 }
@@ -478,4 +478,4 @@ void IdealWorld::cut_short() {
         if (std::ranges::none_of(machines_, is_busy) || !play_calmly()) return;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

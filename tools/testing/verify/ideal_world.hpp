@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// One run of the workers against a lock service that is nothing but its contract. A search plays
 /// moves of its choice, and then lets the run end calmly.
@@ -151,4 +151,4 @@ private:
     std::vector<IdealLife*> ghosts_;  ///< dead, but their leases still run
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -11,7 +11,7 @@
 #include <unordered_map>
 
 /// The terms in which a search steers the ideal world (docs/adr/0016-time-in-verify.md).
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 class IdealLife;
 struct IdealStrand;
@@ -114,4 +114,4 @@ struct Ground {
     sim::StackPool stacks{sim::StackPool::usual_size, sim::StackPool::wide_guard};
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -7,7 +7,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 constexpr std::uint32_t rounds_before_a_loop = 5;
@@ -231,4 +231,4 @@ std::unique_ptr<IdealWorld> RandomRun::shrink(Runner& runner, std::unique_ptr<Id
     return std::move(now.failed);
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// A long run with drawn delays, in which a fault can strike at each call.
 class RandomRun final : public Script {
@@ -82,4 +82,4 @@ private:
     std::uint64_t landmark_ = 0;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

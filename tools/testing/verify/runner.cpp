@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 namespace {
 
 /// Workers that do no work get so many calls to begin with it.
@@ -125,4 +125,4 @@ std::unique_ptr<IdealWorld> Runner::run(Script& script) {
     return world;
 }
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

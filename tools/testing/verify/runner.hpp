@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::own {
+namespace lockstep::tools::testing {
 
 /// A run that can be made again and again.
 class Script : public Dice {
@@ -47,4 +47,4 @@ private:
     std::uint64_t steps_ = 0;
 };
 
-}  // namespace lockstep::own
+}  // namespace lockstep::tools::testing

@@ -21,10 +21,10 @@
 #include <utility>
 
 namespace lockstep {
-namespace own {
+namespace tools::testing {
 namespace {
 
-using harness::grouped;
+using text::grouped;
 
 constexpr int usual_turns = 3;
 constexpr std::uint32_t fewest_turns = 2;
@@ -348,7 +348,7 @@ void Attempt::repeat(std::string_view name) {
         invalid_ = fmt::format(
             "LOCKSTEP_RUN: found \"{}\"; expected the value that a failure of "
             "verify() has printed",
-            harness::printable(name));
+            text::printable(name));
         return;
     }
     ordered_runs_ = 1;
@@ -378,7 +378,7 @@ void Attempt::judge(std::unique_ptr<IdealWorld> world, Script* script) {
                                        "calls without a fault.",
                                        grouped(world->calls_in_vain));
     const std::string where =
-        world->faults() == 0 ? "no fault" : harness::counted(world->faults(), "fault");
+        world->faults() == 0 ? "no fault" : text::counted(world->faults(), "fault");
     report_ = report_of(*world, objection, "verify with " + where, time) + "reproduce\n" + line;
     stop_if_asked(script);
 }
@@ -398,7 +398,7 @@ void Attempt::stop_if_asked(Script* script) {
         report_ += fmt::format(
             "LOCKSTEP_BREAK: found \"{}\"; expected `violation`, or a simulated time such as "
             "12.5s\n",
-            harness::printable(where));
+            text::printable(where));
         return;
     }
     if (!sim::is_debugged()) {
@@ -415,7 +415,7 @@ void Attempt::stop_if_asked(Script* script) {
             if (!is_there || std::exchange(has_stopped, true)) return;
             sim::show_fibers([&world] { return world.fibers(); });
             fmt::print(stderr, "\nlockstep: stopped at {} s of simulated time{}\n",
-                       harness::seconds_text(world.now().ns),
+                       text::seconds_text(world.now().ns),
                        objection != nullptr ? ": " + objection->harm : "");
             (void)std::raise(SIGTRAP);
             sim::show_fibers({});
@@ -442,7 +442,7 @@ CheckResult Attempt::verdict(const std::vector<std::string>& names) const {
                 "run has failed. Use fewer workers or turns, or raise the limit: "
                 "verify({{.most_runs = {}}})",
                 up_to(static_cast<std::uint64_t>(std::int64_t{covered_.finished_faults} + 1)),
-                harness::counted(ordered_runs_, "run"),
+                text::counted(ordered_runs_, "run"),
                 std::max<std::uint64_t>(ordered_runs_, 1) * 10));
     std::string doubt;
     for (const Need& need : needs_of(plan, evidence, names, /*judges_beliefs=*/false))
@@ -470,7 +470,7 @@ public:
         return last_->verdict(names);
     }
     std::string summary() const override {
-        return harness::counted(last_->runs(), "run") + " of verify";
+        return text::counted(last_->runs(), "run") + " of verify";
     }
 
 private:
@@ -486,10 +486,10 @@ private:
 };
 
 }  // namespace
-}  // namespace own
+}  // namespace tools::testing
 
 Runs Test::verify(const Bounds& bounds) const {
-    return Runs(std::make_shared<own::Verification>(plan_, bounds));
+    return Runs(std::make_shared<tools::testing::Verification>(plan_, bounds));
 }
 
 }  // namespace lockstep

@@ -7,10 +7,10 @@
 #include <chrono>
 #include <string>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
-constexpr std::int64_t calendar_day_ns = 86'400 * ns_per_s;
+constexpr std::int64_t calendar_day_ns = 86'400 * input::ns_per_s;
 
 /// "E0102 15:04:05.678901 "
 std::optional<ControllerTime> klog_time(std::string_view text) {
@@ -19,32 +19,34 @@ std::optional<ControllerTime> klog_time(std::string_view text) {
     const std::string date =
         fmt::format("1972-{}-{}T{}", text.substr(1, 2), text.substr(3, 2), text.substr(6, 15));
     std::string_view rest = date;
-    const auto wall = take_wall_time(rest);
+    const auto wall = input::take_wall_time(rest);
     if (!wall) return std::nullopt;
     return ControllerTime{*wall, false};
 }
 
 /// "2026-03-01T12:00:00+01:00" or "2026/03/01 12:00:00"
 std::optional<ControllerTime> dated_time(std::string_view text) {
-    if (text.size() < 16 || !is_digit(text.front())) return std::nullopt;
+    if (text.size() < 16 || !input::is_digit(text.front())) return std::nullopt;
     std::string_view rest = text;
-    if (const auto utc = take_wall_time(rest); utc && text[text.size() - rest.size() - 1] == 'Z')
+    if (const auto utc = input::take_wall_time(rest);
+        utc && text[text.size() - rest.size() - 1] == 'Z')
         return ControllerTime{*utc};
     std::string date(text.substr(0, 40));
     std::ranges::replace(date, '/', '-');
     std::string_view zoned = date;
     std::string_view local = zoned.substr(0, zoned.find_first_of("+-", 16));
-    const auto wall = take_wall_time(zoned);
+    const auto wall = input::take_wall_time(zoned);
     if (!wall) return std::nullopt;
-    return ControllerTime{*wall, true, take_wall_time(local).value_or(*wall) - *wall};
+    return ControllerTime{*wall, true, input::take_wall_time(local).value_or(*wall) - *wall};
 }
 
 /// A number since 1970. Only one unit puts it between the years 2001 and 2096.
 std::optional<ControllerTime> epoch_time(std::string_view text) {
-    const auto number = take_decimal(text, false);
+    const auto number = input::take_decimal(text, false);
     if (!number) return std::nullopt;
-    for (const std::int64_t unit : {ns_per_s, ns_per_ms, ns_per_us, std::int64_t{1}}) {
-        const Duration since = scaled(*number, unit);
+    for (const std::int64_t unit :
+         {input::ns_per_s, input::ns_per_ms, input::ns_per_us, std::int64_t{1}}) {
+        const Duration since = input::scaled(*number, unit);
         if (since >= seconds(1'000'000'000) && since < seconds(4'000'000'000))
             return ControllerTime{WallTime{since.ns}};
     }
@@ -81,8 +83,8 @@ void take_year_from(const ControllerTime& neighbour, bool forward, ControllerTim
 }  // namespace
 
 std::optional<ControllerTime> controller_time(std::string_view line) {
-    line = trimmed(line);
-    take(line, "[");
+    line = input::trimmed(line);
+    input::take(line, "[");
     if (const auto time = klog_time(line)) return time;
     if (const auto time = dated_time(line)) return time;
     // zap's console format has a tab after the time.
@@ -92,8 +94,8 @@ std::optional<ControllerTime> controller_time(std::string_view line) {
         const std::size_t at = line.find(key);
         if (at == std::string_view::npos || (at > 0 && !mentions("{, ", line.substr(at - 1, 1))))
             continue;
-        std::string_view value = trimmed(line.substr(at + key.size()));
-        take(value, "\"");
+        std::string_view value = input::trimmed(line.substr(at + key.size()));
+        input::take(value, "\"");
         if (const auto time = dated_time(value)) return time;
         if (const auto time = epoch_time(value)) return time;
     }
@@ -119,4 +121,4 @@ void add_years(std::span<ControllerTime* const> times) {
     for (auto time = known; time != times.begin(); --time) take_year_from(**time, false, *time[-1]);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

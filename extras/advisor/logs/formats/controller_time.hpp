@@ -8,7 +8,7 @@
 
 /// The times in the log of a Kubernetes controller. Its libraries log in different formats, and
 /// klog writes neither a year nor a zone.
-namespace lockstep::data {
+namespace lockstep::logs {
 
 struct ControllerTime {
     WallTime wall;
@@ -23,4 +23,4 @@ std::optional<ControllerTime> controller_time(std::string_view line);
 /// the lines.
 void add_years(std::span<ControllerTime* const> times);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <string>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// HDFS, Vault and DHCP clients fail to renew leases, too. client-go names its file or its lock, or
@@ -44,7 +44,7 @@ bool names_own_signal(std::string_view text) {
 /// True if the line names something that the controller manages, as in "pod default/web-1".
 bool names_managed_object(std::string_view text) {
     for (const std::string_view kind : {"pod ", "container ", "node ", "job "})
-        if (const auto rest = after(text, kind))
+        if (const auto rest = input::after(text, kind))
             if (rest->substr(0, rest->find(' ')).find_first_of("/-0123456789") !=
                 std::string_view::npos)
                 return true;
@@ -84,4 +84,4 @@ ElectionEvent election_event(std::string_view line) {
                : ElectionEvent::None;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// What a line in the log of a Kubernetes controller says about its lease.
 enum class ElectionEvent : std::uint8_t {
@@ -22,4 +22,4 @@ enum class ElectionEvent : std::uint8_t {
 
 ElectionEvent election_event(std::string_view line);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

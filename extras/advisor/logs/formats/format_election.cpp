@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// A line about the lease or a shutdown, or a line whose time matters.
@@ -224,4 +224,4 @@ const FormatEntry election_format{
     },
     "no line is about leader election"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -3,15 +3,15 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Finds a unit in the line: "(nsec)", "(usec)", "(msec)" or "(sec)".
 std::optional<std::int64_t> unit_of(std::string_view text) {
     if (text.find("(nsec)") != std::string_view::npos) return 1;
-    if (text.find("(usec)") != std::string_view::npos) return ns_per_us;
-    if (text.find("(msec)") != std::string_view::npos) return ns_per_ms;
-    if (text.find("(sec)") != std::string_view::npos) return ns_per_s;
+    if (text.find("(usec)") != std::string_view::npos) return input::ns_per_us;
+    if (text.find("(msec)") != std::string_view::npos) return input::ns_per_ms;
+    if (text.find("(sec)") != std::string_view::npos) return input::ns_per_s;
     return std::nullopt;
 }
 
@@ -25,7 +25,7 @@ public:
     explicit Fio(Measure measure) : measure_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        const std::string_view words = trimmed(text);
+        const std::string_view words = input::trimmed(text);
         if (in_percentiles_) {
             if (words.starts_with('|')) {
                 percentiles(words, sink);
@@ -51,11 +51,11 @@ public:
             issued(words, sink);
             return Line::Ours;
         }
-        if (const auto run = after(words, "run=");
+        if (const auto run = input::after(words, "run=");
             run && words.find("msec") != std::string_view::npos) {
             std::string_view rest = *run;
-            if (const auto number = take_decimal(rest, false))
-                looked_ = std::max(looked_, scaled(*number, ns_per_ms));
+            if (const auto number = input::take_decimal(rest, false))
+                looked_ = std::max(looked_, input::scaled(*number, input::ns_per_ms));
         }
         return Line::Ours;
     }
@@ -77,33 +77,34 @@ public:
 
 private:
     std::optional<Duration> value_after(std::string_view text, std::string_view mark) const {
-        auto rest = after(text, mark);
-        const auto number = rest ? take_decimal(*rest, false) : std::nullopt;
+        auto rest = input::after(text, mark);
+        const auto number = rest ? input::take_decimal(*rest, false) : std::nullopt;
         if (!number || !unit_) return std::nullopt;
         // "12.3k" means 12,300.
         const std::int64_t k = rest->starts_with('k') || rest->starts_with('K') ? 1'000 : 1;
-        return scaled(*number, *unit_ * k);
+        return input::scaled(*number, *unit_ * k);
     }
 
     /// Reads a line of percentiles: "|  1.00th=[  123],  5.00th=[ 1234],".
     void percentiles(std::string_view text, Sink& sink) {
         text.remove_prefix(1);
         for (;;) {
-            text = trimmed(text);
-            take(text, ",");
-            text = trimmed(text);
+            text = input::trimmed(text);
+            input::take(text, ",");
+            text = input::trimmed(text);
             if (text.empty()) return;
-            const auto share = take_decimal(text, false);
-            if (!share || !take(text, "th=["))
+            const auto share = input::take_decimal(text, false);
+            if (!share || !input::take(text, "th=["))
                 return sink.unreadable("incomplete lines about percentiles");
-            text = trimmed(text);
-            const auto value = take_decimal(text, false);
-            text = trimmed(text);
-            if (!value || !take(text, "]"))
+            text = input::trimmed(text);
+            const auto value = input::take_decimal(text, false);
+            text = input::trimmed(text);
+            if (!value || !input::take(text, "]"))
                 return sink.refuse(
                     "a percentile is incomplete; expected a text such as '99.00th=[ 1234]'");
-            const Duration length = scaled(*value, percentile_unit_.value_or(ns_per_us));
-            const auto ppm = static_cast<std::uint64_t>(scaled(*share, 10'000).ns);
+            const Duration length =
+                input::scaled(*value, percentile_unit_.value_or(input::ns_per_us));
+            const auto ppm = static_cast<std::uint64_t>(input::scaled(*share, 10'000).ns);
             const bool wrong =
                 ppm > 1'000'000 || length.ns < 0 || length > Sink::longest_length ||
                 (!found_.empty() && (length < found_.back().value || ppm < found_.back().ppm));
@@ -118,13 +119,13 @@ private:
     /// The line "issued rwts: total=0,1000,0,1000 short=..." ends a job. Its fourth number counts
     /// the syncs.
     void issued(std::string_view text, Sink& sink) {
-        auto rest = after(text, "total=");
+        auto rest = input::after(text, "total=");
         std::uint64_t syncs = 0;
         for (int i = 0; rest && i < 4; ++i) {
-            const auto number = take_decimal(*rest, false);
+            const auto number = input::take_decimal(*rest, false);
             if (!number) break;
-            if (i == 3) syncs = whole(*number).value_or(0);
-            take(*rest, ",");
+            if (i == 3) syncs = input::whole(*number).value_or(0);
+            input::take(*rest, ",");
         }
         if (found_.empty()) return;
         if (syncs == 0 || syncs > std::uint64_t{1} << 48)
@@ -159,7 +160,7 @@ private:
 };
 
 bool is_fio_line(std::string_view line) {
-    const auto words = trimmed(line);
+    const auto words = input::trimmed(line);
     return words.starts_with("sync percentiles (") || words.starts_with("issued rwts:") ||
            words.starts_with("fsync/fdatasync/sync_file_range") ||
            words.starts_with("clat percentiles (") ||
@@ -177,4 +178,4 @@ const FormatEntry fio_format{
     },
     "there is no block 'sync percentiles'; run fio with --fdatasync=1"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -2,7 +2,7 @@
 #include "extras/advisor/logs/series/format.hpp"
 #include "extras/advisor/logs/series/line_search.hpp"
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// The beginning of a line, such as "gc 12 @3.456s 2%: ". take_head() removes it.
@@ -11,12 +11,13 @@ struct Head {
 };
 std::optional<Head> take_head(std::string_view& text) {
     std::string_view rest = text;
-    if (!take(rest, "gc ") || !take_decimal(rest, false) || !take(rest, " @")) return std::nullopt;
-    const auto at = take_decimal(rest, false);
-    if (!at || !take(rest, "s ")) return std::nullopt;
-    if (!take_decimal(rest, false) || !take(rest, "%:")) return std::nullopt;
-    text = trimmed(rest);
-    return Head{scaled(*at, ns_per_s)};
+    if (!input::take(rest, "gc ") || !input::take_decimal(rest, false) || !input::take(rest, " @"))
+        return std::nullopt;
+    const auto at = input::take_decimal(rest, false);
+    if (!at || !input::take(rest, "s ")) return std::nullopt;
+    if (!input::take_decimal(rest, false) || !input::take(rest, "%:")) return std::nullopt;
+    text = input::trimmed(rest);
+    return Head{input::scaled(*at, input::ns_per_s)};
 }
 
 /// Like take_head(), but the program's own output may stand before the head.
@@ -65,20 +66,20 @@ public:
 private:
     void phases(std::string_view rest, Sink& sink) {
         // Sweep termination + concurrent marking + mark termination.
-        std::vector<Decimal>& parts = parts_;
+        std::vector<input::Decimal>& parts = parts_;
         parts.clear();
         do {
-            const auto part = take_decimal(rest, false);
+            const auto part = input::take_decimal(rest, false);
             if (!part) break;
             parts.push_back(*part);
-        } while (take(rest, "+"));
+        } while (input::take(rest, "+"));
         if (!rest.starts_with(" ms clock")) {
             sink.unreadable("incomplete lines about collections");
         } else if (parts.size() != 3) {
             sink.unreadable("collections without three phases, as in Go before 1.6");
         } else {
-            const Duration first = scaled(parts.front(), ns_per_ms);
-            const Duration last = scaled(parts.back(), ns_per_ms);
+            const Duration first = input::scaled(parts.front(), input::ns_per_ms);
+            const Duration last = input::scaled(parts.back(), input::ns_per_ms);
             if (first.ns < 0 || last.ns < 0)
                 sink.refuse("a phase of a collection has a negative length");
             else
@@ -89,7 +90,7 @@ private:
     }
 
     Measure measure_;
-    std::vector<Decimal> parts_;
+    std::vector<input::Decimal> parts_;
 };
 
 bool is_go_gctrace_line(std::string_view line) {
@@ -107,4 +108,4 @@ const FormatEntry go_gctrace_format{
     },
     "there is no complete line 'gc N @Ts P%: a+b+c ms clock'"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <map>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// A histogram of lengths never has more bounds than this.
@@ -40,7 +40,7 @@ public:
         }
         if (text.starts_with("\"StartTimestamp\"")) return Line::Ours;
         std::string_view rest = text;
-        if (take(rest, "Tag=")) {
+        if (input::take(rest, "Tag=")) {
             const std::size_t comma = rest.find(',');
             if (comma == std::string_view::npos) return damaged(text, sink);
             if (tag_ && *tag_ != rest.substr(0, comma)) {
@@ -50,16 +50,17 @@ public:
             tag_ = std::string(rest.substr(0, comma));
             rest.remove_prefix(comma + 1);
         }
-        const auto start = take_decimal(rest, false);
-        if (!start || !take(rest, ",")) return damaged(text, sink);
-        const auto length = take_decimal(rest, false);
-        if (!length || !take(rest, ",")) return damaged(text, sink);
+        const auto start = input::take_decimal(rest, false);
+        if (!start || !input::take(rest, ",")) return damaged(text, sink);
+        const auto length = input::take_decimal(rest, false);
+        if (!length || !input::take(rest, ",")) return damaged(text, sink);
         const std::size_t comma = rest.find(',');
         if (comma == std::string_view::npos) {
             sink.unreadable("incomplete lines about intervals");
             return Line::Ours;
         }
-        interval(scaled(*start, ns_per_s), scaled(*length, ns_per_s), rest.substr(comma + 1), sink);
+        interval(input::scaled(*start, input::ns_per_s), input::scaled(*length, input::ns_per_s),
+                 rest.substr(comma + 1), sink);
         return Line::Ours;
     }
 
@@ -75,7 +76,7 @@ public:
 
 private:
     static Line damaged(std::string_view text, Sink& sink) {
-        if (!after(text, "HIST") && !text.starts_with("Tag=") &&
+        if (!input::after(text, "HIST") && !text.starts_with("Tag=") &&
             text.find_first_not_of("0123456789.,") != std::string_view::npos)
             return Line::Foreign;
         sink.unreadable("incomplete lines about intervals");
@@ -91,19 +92,20 @@ private:
             return sink.refuse("the time goes back: this interval begins before the one above it");
         last_start_ = start;
         looked_ = looked_ > Duration::max() / 4 ? looked_ : looked_ + length;
-        const auto histogram = decode_hdr(trimmed(payload));
+        const auto histogram = decode_hdr(input::trimmed(payload));
         if (!histogram) return sink.refuse(histogram.error().message);
-        const auto counts =
-            hiccups_ ? stops_behind(histogram.value(), std::max<std::int64_t>(ns_per_ms / unit_, 1))
-                     : histogram.value();
+        const auto counts = hiccups_
+                                ? stops_behind(histogram.value(),
+                                               std::max<std::int64_t>(input::ns_per_ms / unit_, 1))
+                                : histogram.value();
         for (const HdrCount& count : counts) {
-            const Duration up_to = scaled({count.up_to, 0}, unit_);
+            const Duration up_to = input::scaled({count.up_to, 0}, unit_);
             if (up_to > Sink::longest_length)
                 return sink.refuse(
                     "a length is over 30 days; if the values are not nanoseconds, give their unit "
                     "with --unit");
             Bucket& bucket = counts_[up_to.ns];
-            bucket.above = scaled({count.from, 0}, unit_);
+            bucket.above = input::scaled({count.from, 0}, unit_);
             bucket.up_to = up_to;
             bucket.count += count.count;
         }
@@ -128,14 +130,14 @@ public:
         : unit_(unit_named(options.unit)), measure_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        text = trimmed(text);
+        text = input::trimmed(text);
         if (text.empty() || text.starts_with('#') || text.starts_with("Value")) return Line::Ours;
         std::string_view rest = text;
-        const auto value = take_decimal(rest, false);
-        rest = trimmed(rest);
-        const auto share = take_decimal(rest, false);
-        rest = trimmed(rest);
-        const auto total = take_decimal(rest, false);
+        const auto value = input::take_decimal(rest, false);
+        rest = input::trimmed(rest);
+        const auto share = input::take_decimal(rest, false);
+        rest = input::trimmed(rest);
+        const auto total = input::take_decimal(rest, false);
         if (value && !total && (share || rest.empty() || rest.starts_with(','))) {
             sink.unreadable("incomplete lines about percentiles");
             return Line::Ours;
@@ -145,8 +147,8 @@ public:
             sink.refuse("the values have no unit; give it with --unit (wrk2 writes ms)");
             return Line::Ours;
         }
-        const Duration up_to = scaled(*value, *unit_);
-        const auto count = whole(*total);
+        const Duration up_to = input::scaled(*value, *unit_);
+        const auto count = input::whole(*total);
         if (up_to.ns < 0 || up_to > Sink::longest_length || !count)
             sink.refuse("expected a length from 0 to 30 days, and a count that is not negative");
         else if (up_to < above_ || *count < before_)
@@ -175,8 +177,8 @@ bool is_log(std::string_view line) {
 
 bool is_percentiles(std::string_view line) {
     std::string_view rest = line;
-    return take_word(rest) == "Value" && take_word(rest) == "Percentile" &&
-           take_word(rest) == "TotalCount";
+    return input::take_word(rest) == "Value" && input::take_word(rest) == "Percentile" &&
+           input::take_word(rest) == "TotalCount";
 }
 
 }  // namespace
@@ -200,4 +202,4 @@ const FormatEntry hdr_percentiles_format{
     },
     "no line has a value, its percentile and a count"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 constexpr std::string_view total_time = "Total time for which ";
@@ -16,21 +16,21 @@ Stamp take_jdk8_stamp(std::string_view& text) {
     Stamp stamp;
     std::string_view rest = text;
     // If two threads write at once, the date stands there twice.
-    while (const auto wall = take_wall_time(rest)) {
-        if (!take(rest, ": ")) break;
+    while (const auto wall = input::take_wall_time(rest)) {
+        if (!input::take(rest, ": ")) break;
         stamp.wall = wall;
         text = rest;
     }
     rest = text;
-    if (!rest.empty() && is_digit(rest.front())) {
-        const auto number = take_decimal(rest);
-        if (number && number->exponent < 0 && take(rest, ": ")) {
-            stamp.up = scaled(*number, ns_per_s);
+    if (!rest.empty() && input::is_digit(rest.front())) {
+        const auto number = input::take_decimal(rest);
+        if (number && number->exponent < 0 && input::take(rest, ": ")) {
+            stamp.up = input::scaled(*number, input::ns_per_s);
             text = rest;
         }
     }
     rest = text;
-    if (take(rest, "#") && take_decimal(rest) && take(rest, ": ")) text = rest;
+    if (input::take(rest, "#") && input::take_decimal(rest) && input::take(rest, ": ")) text = rest;
     return stamp;
 }
 
@@ -42,11 +42,12 @@ bool says(const Stamp& stamp) {
 Stamp stamp_before(std::string_view text) {
     constexpr std::size_t longest = 64;
     for (std::size_t i = text.size() - std::min(text.size(), longest); i < text.size(); ++i) {
-        if (!is_digit(text[i]) || (i > 0 && mentions("0123456789.,:+-", text.substr(i - 1, 1))))
+        if (!input::is_digit(text[i]) ||
+            (i > 0 && mentions("0123456789.,:+-", text.substr(i - 1, 1))))
             continue;
         std::string_view rest = text.substr(i);
         const Stamp stamp = take_jdk8_stamp(rest);
-        if (trimmed(rest).empty()) return stamp;
+        if (input::trimmed(rest).empty()) return stamp;
     }
     return {};
 }
@@ -59,8 +60,8 @@ std::size_t next_stop(std::string_view text) {
 
 /// "  12:   3400   81600  [Ljava.lang.Object;" has a bracket that never closes.
 bool is_class_histogram_row(std::string_view text) {
-    text = trimmed(text);
-    const auto rank = take_decimal(text);
+    text = input::trimmed(text);
+    const auto rank = input::take_decimal(text);
     return rank && rank->exponent == 0 && text.starts_with(":  ") && !mentions(text, "]");
 }
 
@@ -138,12 +139,14 @@ private:
     std::string_view stopped_time(std::string_view text, std::size_t at, Sink& sink) {
         std::string_view rest = text.substr(at);
         if (rest.empty()) return rest;
-        take(rest, total_time);
-        const auto length = take(rest, jdk_stopped) ? take_decimal(rest) : std::nullopt;
+        input::take(rest, total_time);
+        const auto length =
+            input::take(rest, jdk_stopped) ? input::take_decimal(rest) : std::nullopt;
         if (length && rest.starts_with(" s")) {
             records_.end_pause(sink);
             time_record(text.substr(0, at), sink);
-            pauses_.safepoint(JvmPauses::ended(scaled(*length, ns_per_s), sink), sink);
+            pauses_.safepoint(JvmPauses::ended(input::scaled(*length, input::ns_per_s), sink),
+                              sink);
         } else {
             sink.unreadable("incomplete lines about stops");
         }
@@ -180,4 +183,4 @@ const FormatEntry jdk8_format{
     "there is no collection and no 'application threads were stopped'; run Java with "
     "-XX:+PrintGCApplicationStoppedTime"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// A larger number of milliseconds is a wall time. As an uptime, it would be more than three years.
@@ -14,23 +14,23 @@ constexpr std::int64_t wall_from_ms = 100'000'000'000;
 
 /// Reads the text between two brackets, if it is a time.
 void take_decoration(std::string_view inside, Stamp& stamp) {
-    if (inside.size() < 2 || !is_digit(inside.front())) return;
+    if (inside.size() < 2 || !input::is_digit(inside.front())) return;
     if (inside.size() > 18 && inside[4] == '-' && inside[10] == 'T') {
-        if (const auto wall = take_wall_time(inside)) stamp.wall = wall;
+        if (const auto wall = input::take_wall_time(inside)) stamp.wall = wall;
         return;
     }
-    const auto number = take_decimal(inside);
+    const auto number = input::take_decimal(inside);
     if (!number) return;
     if (inside == "s") {
-        stamp.up = scaled(*number, ns_per_s);
+        stamp.up = input::scaled(*number, input::ns_per_s);
     } else if (inside == "ms") {
-        const Duration since = scaled(*number, ns_per_ms);
-        if (since / ns_per_ms > Duration{wall_from_ms})
+        const Duration since = input::scaled(*number, input::ns_per_ms);
+        if (since / input::ns_per_ms > Duration{wall_from_ms})
             stamp.wall = WallTime{since.ns};
         else if (!stamp.up)
             stamp.up = since;
     } else if (inside == "ns" && !stamp.up) {
-        stamp.up = scaled(*number, 1);
+        stamp.up = input::scaled(*number, 1);
     }
 }
 
@@ -47,16 +47,16 @@ UnifiedRecord unified_record(std::string_view text) {
     UnifiedRecord record;
     for (; text.starts_with('[') && mentions(text, "]"); ++record.decorations) {
         const std::size_t end = text.find(']');
-        const std::string_view inside = trimmed(text.substr(1, end - 1));
+        const std::string_view inside = input::trimmed(text.substr(1, end - 1));
         take_decoration(inside, record.stamp);
         if (inside == "gc" || starts_with_any(inside, {"gc,", "safepoint"})) record.tags = inside;
         text.remove_prefix(end + 1);
     }
-    text = trimmed(text);
-    if (std::string_view rest = text; take(rest, "GC(")) {
-        if (const auto number = take_decimal(rest); number && take(rest, ") ")) {
+    text = input::trimmed(text);
+    if (std::string_view rest = text; input::take(rest, "GC(")) {
+        if (const auto number = input::take_decimal(rest); number && input::take(rest, ") ")) {
             record.collection = number->digits;
-            text = trimmed(rest);
+            text = input::trimmed(rest);
         }
     }
     // Generational ZGC names the generation.
@@ -71,8 +71,9 @@ bool is_stall(std::string_view message) {
 
 /// Matches `Safepoint "Name"`, and `Safepoint \"Name\"` from a log that escapes its quotes.
 bool is_named_safepoint(std::string_view message) {
-    return take(message, "Safepoint ") && (message.starts_with('"') || message.starts_with('\\') ||
-                                           mentions(message, ", Time since last"));
+    return input::take(message, "Safepoint ") &&
+           (message.starts_with('"') || message.starts_with('\\') ||
+            mentions(message, ", Time since last"));
 }
 
 bool is_safepoint(std::string_view message) {
@@ -112,13 +113,13 @@ std::optional<std::string_view> pause_within(std::string_view text) {
 /// Reads the first length after the cause and the sizes: "Pause Full (x) 9M->1M(9M) 7.965ms".
 std::optional<Duration> pause_length(std::string_view text) {
     for (std::size_t at = text.find("ms"); at < text.size(); at = text.find("ms", at + 1)) {
-        std::string_view before = trimmed(text.substr(0, at));
+        std::string_view before = input::trimmed(text.substr(0, at));
         std::string_view digits = take_suffix(before, "0123456789.,-");
         if (digits.empty()) continue;
-        const auto number = take_decimal(digits);
+        const auto number = input::take_decimal(digits);
         if (!number || !digits.empty() || take_suffix(before, " \t").empty()) break;
-        if (!before.empty() && is_digit(before.back())) break;
-        return scaled(*number, ns_per_ms);
+        if (!before.empty() && input::is_digit(before.back())) break;
+        return input::scaled(*number, input::ns_per_ms);
     }
     return std::nullopt;
 }
@@ -129,7 +130,7 @@ bool is_start_of_pause(const UnifiedRecord& record) {
     int depth = 0;
     for (const char c : record.message) {
         depth += static_cast<int>(c == '(') - static_cast<int>(c == ')');
-        if (depth == 0 && is_digit(c)) return false;
+        if (depth == 0 && input::is_digit(c)) return false;
     }
     return depth == 0;
 }
@@ -198,7 +199,8 @@ private:
         if (is_stall(text)) return stall(record, sink);
         if (starts_with_any(text, {"User=", "Concurrent "})) {
             const auto paused = std::exchange(just_paused_, std::nullopt);
-            if (paused && paused == record.collection) pauses_.elapsed(after(text, "Real="), sink);
+            if (paused && paused == record.collection)
+                pauses_.elapsed(input::after(text, "Real="), sink);
         }
         if (text.starts_with("Concurrent ") && text.ends_with("ms"))
             return sink.skip(concurrent_phases);
@@ -238,15 +240,17 @@ private:
     }
 
     void safepoint(std::string_view text, Sink& sink) {
-        std::string_view rest =
-            trimmed(after(text, text.front() == 'T' ? jdk_stopped : "Total:").value_or(""));
-        const auto number = take_decimal(rest);
-        rest = trimmed(rest);
+        std::string_view rest = input::trimmed(
+            input::after(text, text.front() == 'T' ? jdk_stopped : "Total:").value_or(""));
+        const auto number = input::take_decimal(rest);
+        rest = input::trimmed(rest);
         if (!number || !starts_with_any(rest, {"ns", "s"}))
             return sink.unreadable("safepoints without a total time");
         started_line_ = 0;
         pauses_.safepoint(
-            JvmPauses::ended(scaled(*number, rest.front() == 's' ? ns_per_s : 1), sink), sink);
+            JvmPauses::ended(input::scaled(*number, rest.front() == 's' ? input::ns_per_s : 1),
+                             sink),
+            sink);
     }
 
     void stall(const UnifiedRecord& record, Sink& sink) {
@@ -299,4 +303,4 @@ const FormatEntry jdk_unified_format{
     },
     "there is no line 'Safepoint ... Total' and no 'Pause ... ms'; run Java with -Xlog:safepoint"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

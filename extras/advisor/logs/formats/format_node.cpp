@@ -5,7 +5,7 @@
 #include <array>
 #include <functional>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// "[7:0x1000]   1234 ms: Scavenge ..."
@@ -18,16 +18,16 @@ struct V8Line {
 /// Finds V8's record anywhere in the line, because the program may have printed text without a line
 /// end before it. Searches for " ms: ", and reads the uptime and the isolate backwards from there.
 std::optional<V8Line> v8_line(std::string_view text) {
-    while (const auto message = after(text, " ms: ")) {
+    while (const auto message = input::after(text, " ms: ")) {
         std::string_view head = text.substr(0, text.size() - message->size() - 5);
         text = *message;
         std::string_view digits = take_suffix(head, "0123456789");
-        const auto up = take_decimal(digits);
+        const auto up = input::take_decimal(digits);
         take_suffix(head, " ");
         if (!up || take_suffix(head, "]").empty()) continue;
         const std::string_view isolate = take_suffix(head, "0123456789abcdefABCDEFx:");
         if (head.ends_with('[') && mentions(isolate, ":"))
-            return V8Line{isolate, scaled(*up, ns_per_ms), *message};
+            return V8Line{isolate, input::scaled(*up, input::ns_per_ms), *message};
     }
     return std::nullopt;
 }
@@ -40,10 +40,11 @@ bool is_v8_collection(std::string_view message) {
 /// Reads the milliseconds after `mark`. One of `ends` must follow, or the number may be cut off.
 std::optional<Duration> v8_length(std::string_view message, std::string_view mark,
                                   std::initializer_list<std::string_view> ends) {
-    while (const auto rest = after(message, mark)) {
-        message = trimmed(*rest);
-        const auto number = take_decimal(message, false);
-        if (number && starts_with_any(message, ends)) return scaled(*number, ns_per_ms);
+    while (const auto rest = input::after(message, mark)) {
+        message = input::trimmed(*rest);
+        const auto number = input::take_decimal(message, false);
+        if (number && starts_with_any(message, ends))
+            return input::scaled(*number, input::ns_per_ms);
     }
     return std::nullopt;
 }
@@ -134,4 +135,4 @@ const FormatEntry node_format{
     },
     "there is no complete line 'Scavenge' or 'Mark-Compact'; run Node with --trace-gc"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -3,12 +3,12 @@
 #include "extras/advisor/logs/series/format.hpp"
 #include "extras/advisor/logs/series/line_search.hpp"
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Returns the value of an attribute, or an empty text. `name` ends with its equals sign.
 std::string_view xml_attribute(std::string_view tag, std::string_view name) {
-    const std::string_view rest = after(tag, name).value_or("");
+    const std::string_view rest = input::after(tag, name).value_or("");
     if (!starts_with_any(rest, {"\"", "'"})) return {};
     const std::size_t end = rest.find(rest.front(), 1);
     return end == std::string_view::npos ? std::string_view() : rest.substr(1, end - 1);
@@ -19,9 +19,9 @@ public:
     explicit OpenJ9(Measure measure) : measure_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        const bool ours = trimmed(text).starts_with('<') || mentions(text, "<exclusive-");
+        const bool ours = input::trimmed(text).starts_with('<') || mentions(text, "<exclusive-");
         if (!ours) return Line::Foreign;
-        while (const auto rest = after(text, "<")) {
+        while (const auto rest = input::after(text, "<")) {
             text = *rest;
             tag(text.substr(0, text.find('<')), sink);
         }
@@ -37,7 +37,7 @@ private:
     void tag(std::string_view text, Sink& sink) {
         if (starts_with_any(text, {"exclusive-", "initialized ", "gc-op "})) {
             std::string_view time = xml_attribute(text, " timestamp=");
-            if (const auto wall = take_wall_time(time)) sink.stamp({wall, std::nullopt});
+            if (const auto wall = input::take_wall_time(time)) sink.stamp({wall, std::nullopt});
         }
         if (text.starts_with("exclusive-start")) {
             report_open_pause(sink);
@@ -64,8 +64,8 @@ private:
     static std::optional<Duration> length_of(std::string_view tag, std::string_view name,
                                              Sink& sink) {
         std::string_view value = xml_attribute(tag, name);
-        if (const auto number = take_decimal(value, false); number && value.empty()) {
-            const Duration length = scaled(*number, ns_per_ms);
+        if (const auto number = input::take_decimal(value, false); number && value.empty()) {
+            const Duration length = input::scaled(*number, input::ns_per_ms);
             if (length.ns >= 0 && length <= Sink::longest_length) return length;
         }
         sink.unreadable("pauses without a readable length");
@@ -97,4 +97,4 @@ const FormatEntry openj9_format{
     },
     "OpenJ9 logged no <exclusive-end> with a length"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -11,7 +11,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 enum class GroupRole : std::uint8_t { Unnamed, Length, Unit, Start, End, Other };
@@ -39,16 +39,17 @@ struct Captured {
 /// Reads a time without a year, or seconds since any start.
 Stamp captured_uptime(const std::string& text) {
     std::string_view rest = text;
-    if (const auto number = take_decimal(rest); number && (rest.empty() || rest == "s"))
-        return {std::nullopt, scaled(*number, ns_per_s)};
+    if (const auto number = input::take_decimal(rest); number && (rest.empty() || rest == "s"))
+        return {std::nullopt, input::scaled(*number, input::ns_per_s)};
     if (const auto time = table::time_of_day(text)) return {std::nullopt, time};
-    if (const auto syslog = prefix_wrapper(text + " host program: ", false); syslog && syslog->time)
+    if (const auto syslog = input::prefix_wrapper(text + " host program: ", false);
+        syslog && syslog->time)
         return {std::nullopt, Duration{syslog->time->ns}};
     return time_in_line(text, false);
 }
 
 bool continues_a_word(char c) {
-    return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+    return input::is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
 /// A group may find only a part of a length: the "1" or the "50s" of "1m50s", or the "1" of "1.5s".
@@ -56,22 +57,24 @@ bool continues_a_word(char c) {
 std::string_view widened_to_length(std::string_view text, std::size_t from, std::size_t to) {
     constexpr std::size_t reach = 24;
     const std::string_view part = text.substr(from, to - from);
-    if (part.empty() || part.size() > reach || !is_digit(part.front())) return part;
+    if (part.empty() || part.size() > reach || !input::is_digit(part.front())) return part;
     std::size_t first = from;
     while (first > 0 && from - first < reach &&
            (continues_a_word(text[first - 1]) || text[first - 1] == '.' || text[first - 1] == ','))
         --first;
-    if (!is_digit(text[first]) || (first > 0 && !mentions(" \t=([\"", text.substr(first - 1, 1))))
+    if (!input::is_digit(text[first]) ||
+        (first > 0 && !mentions(" \t=([\"", text.substr(first - 1, 1))))
         first = from;
     // Beyond ", " or a blank between two digits stands another value.
     std::size_t last = to;
-    while (last < text.size() && last - to < reach && !text.substr(last).starts_with(", ") &&
-           !(text[last - 1] == ' ' && is_digit(text[last]) && is_digit(text[last - 2])))
+    while (
+        last < text.size() && last - to < reach && !text.substr(last).starts_with(", ") &&
+        !(text[last - 1] == ' ' && input::is_digit(text[last]) && input::is_digit(text[last - 2])))
         ++last;
-    const auto digits = std::ranges::count_if(part, is_digit);
+    const auto digits = std::ranges::count_if(part, input::is_digit);
     for (; last >= to; --last) {
         const std::string_view longer = text.substr(first, last - first);
-        if (std::ranges::count_if(longer, is_digit) == digits) break;
+        if (std::ranges::count_if(longer, input::is_digit) == digits) break;
         if (!continues_a_word(longer.back()) ||
             (last < text.size() && continues_a_word(text[last])))
             continue;
@@ -125,7 +128,7 @@ private:
         for (std::size_t i = 1; i < roles_.size(); ++i) {
             const auto group = pattern_.value().group(i);
             if (!group) continue;
-            const std::string value(trimmed(*group));
+            const std::string value(input::trimmed(*group));
             GroupRole role = roles_[i];
             if (role == GroupRole::Unnamed)
                 role = guessed_role(value, found, has(GroupRole::Length), has(GroupRole::End));
@@ -135,7 +138,7 @@ private:
             if (role != GroupRole::Length) continue;
             const auto begin = static_cast<std::size_t>(group->data() - text.data());
             const std::size_t end = begin + group->size();
-            found.length = table::folded(trimmed(widened_to_length(text, begin, end)));
+            found.length = table::folded(input::trimmed(widened_to_length(text, begin, end)));
             if (found.unit == 0) found.unit = unit_of_group(names_[i], text.substr(end, 24));
         }
         return found;
@@ -179,7 +182,7 @@ private:
             sink.refuse(fmt::format(
                 "--pattern found the time '{}'; expected one such as 2026-03-01 12:00:00, or "
                 "seconds since a start",
-                harness::printable(text.substr(0, 60))));
+                text::printable(text.substr(0, 60))));
         // The other lines of the log have comparable times only if they are of the same kind.
         if (stamp.up && stamp.up != log_times().current.up) has_own_clock_ = true;
         return stamp;
@@ -204,7 +207,7 @@ private:
             sink.unreadable("matches of --pattern without a readable length");
         else if (length->lacks != table::Length::Lacks::Nothing)
             sink.refuse(fmt::format("'{}' has no unit; give it with --unit (ns, us, ms, s, m or h)",
-                                    harness::printable(found.length.substr(0, 60))));
+                                    text::printable(found.length.substr(0, 60))));
         else if (length->value.ns < 0 || length->value > Sink::longest_length)
             sink.ended(measure_, length->value);  // refuses it
         else
@@ -235,4 +238,4 @@ const FormatEntry pattern_format{
     },
     "--pattern finds no length"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

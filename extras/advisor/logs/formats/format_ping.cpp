@@ -7,15 +7,15 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Returns the number after the first `mark`.
 std::optional<std::uint64_t> number_after(std::string_view text, std::string_view mark) {
-    auto rest = after(text, mark);
+    auto rest = input::after(text, mark);
     if (!rest) return std::nullopt;
-    const auto number = take_decimal(*rest, false);
-    return number ? whole(*number) : std::nullopt;
+    const auto number = input::take_decimal(*rest, false);
+    return number ? input::whole(*number) : std::nullopt;
 }
 
 std::optional<std::uint64_t> sequence_of(std::string_view text) {
@@ -43,17 +43,19 @@ bool is_unanswered(std::string_view text) {
 /// True for an answer such as "64 Bytes von a: icmp_seq=1 ttl=64 Zeit=1 ms" or, on Windows,
 /// "Antwort von a: Bytes=32 Zeit<1ms TTL=64".
 bool is_translated_answer(std::string_view text) {
-    if (after(text, "time=") || after(text, "time<") || after(text, "Reply from ")) return false;
+    if (input::after(text, "time=") || input::after(text, "time<") ||
+        input::after(text, "Reply from "))
+        return false;
     // A translation may keep "bytes from", but so does a damaged line in English.
-    if (const auto hops = after(text, " ttl=");
-        after(text, " bytes from ") &&
+    if (const auto hops = input::after(text, " ttl=");
+        input::after(text, " bytes from ") &&
         !(hops && std::ranges::any_of(*hops, [](unsigned char c) { return c > 0x7f; })))
         return false;
     const auto values = std::ranges::count_if(text, [](char c) { return c == '=' || c == '<'; });
-    const auto hops = after(text, " TTL=");
-    const bool of_windows = hops && std::ranges::all_of(trimmed(*hops), is_digit) &&
-                            (after(text, "=32 ") || after(text, "ms TTL="));
-    return values == 3 && (of_windows || after(text, "icmp_seq="));
+    const auto hops = input::after(text, " TTL=");
+    const bool of_windows = hops && std::ranges::all_of(input::trimmed(*hops), input::is_digit) &&
+                            (input::after(text, "=32 ") || input::after(text, "ms TTL="));
+    return values == 3 && (of_windows || input::after(text, "icmp_seq="));
 }
 
 /// Lockstep could find the times, but would miss the lost packets that other lines report.
@@ -61,7 +63,7 @@ std::string translated_ping(std::string_view answer) {
     return fmt::format(
         "this output of ping is not in English; run `LC_ALL=C ping -D HOST`, or Windows in "
         "English. To read only the answers of this file, add --as rtt --unit ms --pattern '{}'",
-        after(answer, " TTL=") ? R"([=<](\d+)[^=<]*TTL=)" : R"(ttl=\d+[^=]+=([\d.,]+))");
+        input::after(answer, " TTL=") ? R"([=<](\d+)[^=<]*TTL=)" : R"(ttl=\d+[^=]+=([\d.,]+))");
 }
 
 class Ping final : public Format {
@@ -77,13 +79,13 @@ public:
             text.starts_with("PING6")) {
             end_run(sink);
             // iputils counts from 1. The others count from 0, which PingRun also accepts.
-            run_ = PingRun(after(text, "): ") ? 0 : 1);
+            run_ = PingRun(input::after(text, "): ") ? 0 : 1);
             if (text.starts_with("Pinging ")) run_ = PingRun();  // Windows does not count
             return Line::Ours;
         }
         if (is_summary(text)) return summary(text, sink);
         if (is_unanswered(text)) {
-            run_.unanswered(sequence_of(text), after(text, "Request timed out").has_value());
+            run_.unanswered(sequence_of(text), input::after(text, "Request timed out").has_value());
             return Line::Ours;
         }
         if (text.starts_with("---") || text.starts_with("rtt min/") ||
@@ -108,27 +110,29 @@ public:
         if (duration_.ns > 0 && !sink.has_now()) sink.looked(duration_);
         if (below_ > 0)
             sink.note(fmt::format("{} answer{} with 'time<1ms', counted as 1 ms",
-                                  harness::grouped(below_), below_ == 1 ? "" : "s"));
+                                  text::grouped(below_), below_ == 1 ? "" : "s"));
     }
 
 private:
     void take_stamp(std::string_view& text, Sink& sink) {
         std::string_view rest = text;
-        const auto number = take(rest, "[") ? take_decimal(rest) : std::nullopt;
-        if (number && take(rest, "] ")) {  // ping -D
-            sink.stamp_in_order({WallTime{scaled(*number, ns_per_s).ns}, std::nullopt});
+        const auto number = input::take(rest, "[") ? input::take_decimal(rest) : std::nullopt;
+        if (number && input::take(rest, "] ")) {  // ping -D
+            sink.stamp_in_order(
+                {WallTime{input::scaled(*number, input::ns_per_s).ns}, std::nullopt});
             text = rest;
             return;
         }
         if (stamps_.take(text, sink)) return;
-        if (const auto wall = take_wall_time(text))
+        if (const auto wall = input::take_wall_time(text))
             sink.stamp({wall, std::nullopt});
         else
             stamp_line({}, sink);
         // A wrapper or a time may leave its separator behind.
         if (sink.has_now() && !text.starts_with("    Minimum = ")) {
-            text = trimmed(text);
-            for (const std::string_view separator : {"- ", ": ", "| "}) take(text, separator);
+            text = input::trimmed(text);
+            for (const std::string_view separator : {"- ", ": ", "| "})
+                input::take(text, separator);
         }
     }
 
@@ -137,17 +141,17 @@ private:
             sink.refuse(translated_ping(text));
             return Line::Ours;
         }
-        const bool from =
-            text.find(" bytes from ") != std::string_view::npos || after(text, "Reply from ");
-        if (!from && !(sequence_of(text) && after(text, "time="))) return Line::Foreign;
+        const bool from = text.find(" bytes from ") != std::string_view::npos ||
+                          input::after(text, "Reply from ");
+        if (!from && !(sequence_of(text) && input::after(text, "time="))) return Line::Foreign;
         if (text.find("(DUP!)") != std::string_view::npos) {
             sink.skip("answers that came twice");
             return Line::Ours;
         }
         last_answer_ = sink.line();
         const bool below = text.find("time<1ms") != std::string_view::npos;
-        auto rest = after(text, below ? "time<" : "time=");
-        const auto length = rest ? take_span(*rest) : std::nullopt;
+        auto rest = input::after(text, below ? "time<" : "time=");
+        const auto length = rest ? input::take_span(*rest) : std::nullopt;
         if (!length) {
             sink.unreadable("answers without a time");
             run_.answered(sequence_of(text), std::nullopt, sink.line());
@@ -172,9 +176,9 @@ private:
         }
         const PingGap& longest = *std::ranges::max_element(gaps_, {}, &PingGap::length);
         sink.note(fmt::format("{} {} got no answer before line {}: the longest outage, about {}",
-                              harness::grouped(longest.packets),
+                              text::grouped(longest.packets),
                               longest.packets == 1 ? "packet" : "packets in a row", longest.line,
-                              harness::span_text(longest.length)));
+                              text::span_text(longest.length)));
         if (assumed_interval_)
             sink.note(
                 "the file has no times, so the outages assume ping's default interval and timeout");
@@ -190,13 +194,13 @@ private:
             received = number_after(text, "Received = ").value_or(0);
         } else {
             std::string_view rest = text;
-            const auto first = take_decimal(rest, false);
-            sent = first ? whole(*first).value_or(0) : 0;
-            auto second = after(text, "transmitted, ");
-            const auto number = second ? take_decimal(*second, false) : std::nullopt;
-            received = number ? whole(*number).value_or(0) : 0;
-            if (auto time = after(text, ", time "))
-                if (const auto span = take_span(*time);
+            const auto first = input::take_decimal(rest, false);
+            sent = first ? input::whole(*first).value_or(0) : 0;
+            auto second = input::after(text, "transmitted, ");
+            const auto number = second ? input::take_decimal(*second, false) : std::nullopt;
+            received = number ? input::whole(*number).value_or(0) : 0;
+            if (auto time = input::after(text, ", time "))
+                if (const auto span = input::take_span(*time);
                     span && *span <= Sink::longest_length * 12 && duration_ < Duration::max() / 4)
                     took = *span;
         }
@@ -246,9 +250,10 @@ private:
 bool is_ping_line(std::string_view line) {
     if (line.starts_with("PING ") || line.starts_with("Pinging ") || is_summary(line)) return true;
     if (line.find("icmp_seq") != std::string_view::npos) return true;
-    if (after(line, " TTL=") && is_translated_answer(line)) return true;
-    if (const auto reply = after(line, "Reply from "))
-        if (after(*reply, "TTL=") || after(*reply, ": time=") || after(*reply, ": time<"))
+    if (input::after(line, " TTL=") && is_translated_answer(line)) return true;
+    if (const auto reply = input::after(line, "Reply from "))
+        if (input::after(*reply, "TTL=") || input::after(*reply, ": time=") ||
+            input::after(*reply, ": time<"))
             return true;
     return line.find(" bytes from ") != std::string_view::npos &&
            line.find(" time=") != std::string_view::npos;
@@ -265,4 +270,4 @@ const FormatEntry ping_format{
     },
     "no line has a round trip; expected lines such as '64 bytes from HOST: icmp_seq=1 time=12 ms'"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -3,20 +3,20 @@
 #include "extras/advisor/logs/formats/probe_text.hpp"
 #include "extras/advisor/logs/series/format.hpp"
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 constexpr std::string_view title = "# lockstep probe 1";
 
 std::string stamp_text(WallTime time) {
-    return fmt::format("{}.{:09}", time.ns / ns_per_s, time.ns % ns_per_s);
+    return fmt::format("{}.{:09}", time.ns / input::ns_per_s, time.ns % input::ns_per_s);
 }
 
 /// Reads a time from the front: "1764684629.000123456".
 std::optional<WallTime> take_stamp(std::string_view& text) {
-    const auto number = take_decimal(text, false);
+    const auto number = input::take_decimal(text, false);
     if (!number) return std::nullopt;
-    return WallTime{scaled(*number, ns_per_s).ns};
+    return WallTime{input::scaled(*number, input::ns_per_s).ns};
 }
 
 class Probe final : public Format {
@@ -26,9 +26,9 @@ public:
     Line line(std::string_view text, Sink& sink) override {
         if (text.starts_with('#')) return Line::Ours;
         std::string_view rest = text;
-        const std::string_view word = take_word(rest);
+        const std::string_view word = input::take_word(rest);
         if (!is_known(word)) return Line::Foreign;
-        rest = trimmed(rest);
+        rest = input::trimmed(rest);
         const auto wall = take_stamp(rest);
         if (!wall) {
             sink.refuse(fmt::format("expected a time in seconds since 1970 after '{}'", word));
@@ -39,9 +39,9 @@ public:
         if (word == "lost") {
             sink.skip("connections that failed or timed out");
         } else if (word == "stall" || word == "rtt") {
-            rest = trimmed(rest);
-            const auto length = take_span(rest);
-            if (!length || !trimmed(rest).empty())
+            rest = input::trimmed(rest);
+            const auto length = input::take_span(rest);
+            if (!length || !input::trimmed(rest).empty())
                 sink.refuse(
                     fmt::format("expected a length with its unit after the time, such as '{} "
                                 "1764684629.25 3.5ms'",
@@ -64,8 +64,8 @@ private:
                word == "alive" || word == "end";
     }
     static Line begin(std::string_view rest, Sink& sink) {
-        auto above = after(rest, "above=");
-        const auto least = above ? take_span(*above) : std::nullopt;
+        auto above = input::after(rest, "above=");
+        const auto least = above ? input::take_span(*above) : std::nullopt;
         if (least) sink.none_below(Measure::Pause, *least);
         return Line::Ours;
     }
@@ -89,7 +89,7 @@ std::string probe_line(std::string_view word, WallTime at, std::string_view rest
 }
 
 std::string probe_length(std::string_view word, WallTime at, Duration length) {
-    return probe_line(word, at, fmt::format("{}us", length.ns / ns_per_us));
+    return probe_line(word, at, fmt::format("{}us", length.ns / input::ns_per_us));
 }
 
 const FormatEntry probe_format{{"lockstep-probe", "output of lockstep probe", Measure::Pause},
@@ -100,4 +100,4 @@ const FormatEntry probe_format{{"lockstep-probe", "output of lockstep probe", Me
                                },
                                "there is no stall and no connection; measure for a longer time"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

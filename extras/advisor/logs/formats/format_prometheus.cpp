@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 struct Metric {
@@ -46,9 +46,9 @@ public:
     explicit Prometheus(const ReadOptions& options) : options_(options) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        text = trimmed(text);
+        text = input::trimmed(text);
         if (text.starts_with("# TYPE ") && text.ends_with(" summary"))
-            see_summary(trimmed(text.substr(7, text.rfind(' ') - 6)));
+            see_summary(input::trimmed(text.substr(7, text.rfind(' ') - 6)));
         if (text.empty() || text.starts_with('#')) return Line::Ours;
         const std::size_t open = text.find('{');
         std::string_view name = text.substr(0, std::min(open, text.find(' ')));
@@ -67,14 +67,14 @@ public:
             return Line::Ours;
         }
         const auto labels = text.substr(open + 1, close - open - 1);
-        if (histograms_.size() < most_named) histograms_.insert(harness::printable(name));
+        if (histograms_.size() < most_named) histograms_.insert(text::printable(name));
         if (!wanted(name)) {
             sink.skip(other_histograms);
         } else if (labels.find("verb=\"WATCH\"") != std::string_view::npos ||
                    labels.find("verb=\"CONNECT\"") != std::string_view::npos) {
             sink.skip("buckets of WATCH and CONNECT requests, which are long by design");
         } else {
-            bucket(name, labels, trimmed(text.substr(close + 1)), sink);
+            bucket(name, labels, input::trimmed(text.substr(close + 1)), sink);
         }
         return Line::Ours;
     }
@@ -95,11 +95,11 @@ public:
             if (!is_preferred(name, measure)) {
                 sink.skip(
                     fmt::format("buckets of {}, because a more suitable histogram is in the file",
-                                harness::printable(name)),
+                                text::printable(name)),
                     cumulated.up_to.size());
                 continue;
             }
-            sink.note(fmt::format("the metric {} is read as '{}'", harness::printable(name),
+            sink.note(fmt::format("the metric {} is read as '{}'", text::printable(name),
                                   to_string(measure)));
             Duration above;
             std::uint64_t before = 0;
@@ -123,7 +123,7 @@ public:
             sink.explain_empty(fmt::format(
                 "{}; choose one with --column: {}",
                 !options_.column.empty()
-                    ? "there is no histogram " + harness::printable(options_.column)
+                    ? "there is no histogram " + text::printable(options_.column)
                 : asked()
                     ? fmt::format("no histogram is known to measure '{}'", to_string(*asked()))
                     : "there is no histogram that Lockstep knows",
@@ -152,7 +152,7 @@ private:
             name == "go_gc_duration_seconds" ? Measure::Pause : known_measure(name);
         if (options_.column.empty() ? measure && asked().value_or(*measure) == *measure
                                     : name == options_.column)
-            summary_ = harness::printable(name);
+            summary_ = text::printable(name);
     }
 
     std::string summary_text() const {
@@ -203,7 +203,7 @@ private:
 
     void bucket(std::string_view name, std::string_view labels, std::string_view value,
                 Sink& sink) {
-        auto rest = after(labels, "le=\"");
+        auto rest = input::after(labels, "le=\"");
         if (!rest) return sink.refuse("this bucket has no bound; expected the label 'le'");
         std::int64_t bound = INT64_MAX;
         const std::string_view le = rest->substr(0, rest->find('"'));
@@ -211,15 +211,15 @@ private:
         if (le.starts_with('-') && value == "0") return;
         if (le != "+Inf") {
             std::string_view digits = le;
-            const auto number = take_decimal(digits, false);
-            const Duration length = number ? scaled(*number, ns_per_s) : Duration{-1};
+            const auto number = input::take_decimal(digits, false);
+            const Duration length = number ? input::scaled(*number, input::ns_per_s) : Duration{-1};
             if (!digits.empty() || length.ns < 0 || length > Sink::longest_length)
-                return sink.refuse(fmt::format("found le=\"{}\"; expected seconds, or +Inf",
-                                               harness::printable(le)));
+                return sink.refuse(
+                    fmt::format("found le=\"{}\"; expected seconds, or +Inf", text::printable(le)));
             bound = length.ns;
         }
-        const auto number = take_decimal(value, false);
-        const auto count = number ? whole(*number) : std::nullopt;
+        const auto number = input::take_decimal(value, false);
+        const auto count = number ? input::whole(*number) : std::nullopt;
         if (!count) return sink.refuse("expected a count after the labels");
         std::string key(name);
         key += '\n';
@@ -266,4 +266,4 @@ const FormatEntry prometheus_format{
     },
     "there is no histogram that Lockstep knows; choose one with --column"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -19,7 +19,7 @@
 #include <set>
 #include <stdexcept>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 RangeSeries range_series_of(const nlohmann::json& json) {
@@ -43,19 +43,19 @@ public:
         : options_(options), measure_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        if (text.starts_with("```") || (text_.empty() && !trimmed(text).starts_with('{'))) {
+        if (text.starts_with("```") || (text_.empty() && !input::trimmed(text).starts_with('{'))) {
             sink.skip("lines around the answer");
             return Line::Ours;
         }
         for (; lines_ < sink.line(); ++lines_) text_ += '\n';
         text_ += text;
-        if (text_.size() > limits::document) sink.refuse(answer_too_large);
+        if (text_.size() > input::limits::document) sink.refuse(answer_too_large);
         return Line::Ours;
     }
 
     void finish(Sink& sink) override {
         sink.begin_line(1);
-        if (const auto error = check_json_nesting(text_))
+        if (const auto error = input::check_json_nesting(text_))
             return sink.refuse_at(error->message, static_cast<std::uint64_t>(error->line));
         try {
             read(nlohmann::json::parse(text_), sink);
@@ -65,7 +65,7 @@ public:
                            static_cast<std::uint64_t>(before) + 1);
         } catch (const std::exception& error) {
             sink.refuse(fmt::format("{}; expected times and values from /api/v1/query_range",
-                                    harness::printable(error.what())));
+                                    text::printable(error.what())));
         }
     }
 
@@ -85,7 +85,7 @@ private:
                 sink.skip("samples of other metrics", series.samples.size());
                 continue;
             }
-            names.insert(harness::printable(series.name));
+            names.insert(text::printable(series.name));
             all.push_back(std::move(series));
         }
         if (all.empty()) return;
@@ -121,7 +121,7 @@ private:
         });
         if (name.empty() && !states) {
             sink.note("the values are read as seconds; if they are not, add --unit");
-            return ns_per_s;
+            return input::ns_per_s;
         }
         sink.refuse(name.empty()
                         ? "all values are 0 or 1; add --column up if 0 means an outage, "
@@ -143,7 +143,7 @@ private:
         const RangeSteps steps = steps_of(all);
         if (steps.is_gap(steps.longest))
             sink.note(fmt::format("samples are missing for {}; what happened then is missing too",
-                                  harness::span_text(steps.longest - steps.usual)));
+                                  text::span_text(steps.longest - steps.usual)));
         // A counter's increase over a gap is the sum of all events in it, and no single length.
         totals.skip_increases_over(steps.usual * 2);
         for (std::size_t i = 0; i < all.size(); ++i)
@@ -151,8 +151,8 @@ private:
                 sink.stamp_in_any_order(sample.at);
                 if (measure_ == Measure::RoundTrip) missing.see(sample.at, sample.value != "NaN");
                 std::string_view rest = sample.value;
-                if (const auto number = take_decimal(rest, false); number && rest.empty())
-                    totals.add(std::to_string(i), scaled(*number, unit), sink);
+                if (const auto number = input::take_decimal(rest, false); number && rest.empty())
+                    totals.add(std::to_string(i), input::scaled(*number, unit), sink);
                 else if (sample.value == "NaN")
                     sink.skip("samples without a value (NaN)");
                 else
@@ -169,10 +169,10 @@ private:
 };
 
 bool is_query_answer(std::string_view line) {
-    line = trimmed(line);
+    line = input::trimmed(line);
     if (line.starts_with("\"resultType\"")) return true;
-    return line.starts_with('{') &&
-           (after(line, "\"resultType\"") || line.starts_with(R"({"status":"error","errorType")"));
+    return line.starts_with('{') && (input::after(line, "\"resultType\"") ||
+                                     line.starts_with(R"({"status":"error","errorType")"));
 }
 
 }  // namespace
@@ -186,4 +186,4 @@ const FormatEntry prometheus_range_format{
     },
     "the answer has no lengths and no outages; check the query, its range, and --column"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -2,7 +2,7 @@
 #include "core/base/format.hpp"
 #include "extras/advisor/logs/series/format.hpp"
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 bool is_counter(std::string_view word) {
@@ -15,22 +15,22 @@ public:
 
     Line line(std::string_view text, Sink& sink) override {
         std::string_view rest = text;
-        if (const auto wall = take_wall_time(rest); wall && trimmed(rest).empty())
+        if (const auto wall = input::take_wall_time(rest); wall && input::trimmed(rest).empty())
             return begin(*wall, sink);
         rest = text;
-        if (const auto number = take_decimal(rest); number && trimmed(rest).empty())
-            return begin(WallTime{scaled(*number, ns_per_s).ns}, sink);
+        if (const auto number = input::take_decimal(rest); number && input::trimmed(rest).empty())
+            return begin(WallTime{input::scaled(*number, input::ns_per_s).ns}, sink);
         rest = text;
-        const std::string_view word = take_word(rest);
-        rest = trimmed(rest);
-        const auto number = take_decimal(rest, false);
+        const std::string_view word = input::take_word(rest);
+        rest = input::trimmed(rest);
+        const auto number = input::take_decimal(rest, false);
         const bool one = number && rest.empty();
         if (!one && is_counter(word)) {
             sink.unreadable("counters without a number");
             return Line::Ours;
         }
         if (!one) return Line::Foreign;
-        const auto value = whole(*number);
+        const auto value = input::whole(*number);
         if (!is_counter(word)) return Line::Ours;
         if (!value || *value > std::uint64_t{1} << 62) {
             sink.refuse(fmt::format("{}: expected a count", word));
@@ -123,4 +123,4 @@ const FormatEntry throttle_format{
     "nothing was throttled between the snapshots, or they lack nr_throttled because the container "
     "has no CPU limit; leave this file out"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// A source of warnings, with the thresholds of its default settings.
@@ -100,20 +100,20 @@ public:
             sink.explain_empty(fmt::format(
                 "this is an etcd log without slow fdatasync; it has {} slow request{}, which may "
                 "have waited for something other than the disk",
-                harness::grouped(slow_requests_), slow_requests_ == 1 ? "" : "s"));
+                text::grouped(slow_requests_), slow_requests_ == 1 ? "" : "s"));
         if (!sink.empty()) describe(sink);
         if (is_quiet(sink)) {
             sink.saw_all(measure_);
             sink.none_below(measure_, monitor_.threshold);
             sink.note(fmt::format("the server has logged no {} above {}",
                                   measure_ == Measure::Pause ? "pause" : "sync",
-                                  harness::span_text(monitor_.threshold)));
+                                  text::span_text(monitor_.threshold)));
         }
         if (!sink.empty() && slowest_request_ > monitor_.threshold)
             sink.note(
                 fmt::format("the slowest request took {}; if a renewal can wait as long, give "
                             "that to --outages",
-                            harness::span_text(slowest_request_)));
+                            text::span_text(slowest_request_)));
     }
 
 private:
@@ -224,7 +224,7 @@ private:
         sink.none_below(measure_, std::min(threshold, shortest));
         if (shortest > monitor_.warn_threshold && monitor_.warn_threshold.ns > 0)
             sink.note(fmt::format("if the log has only the level WARN, pauses up to {} are missing",
-                                  harness::span_text(monitor_.warn_threshold)));
+                                  text::span_text(monitor_.warn_threshold)));
         if (std::ranges::any_of(all_, [](const Logged& one) { return one.warning.is_sum; }))
             sink.note("collections that are logged as a sum count as one pause");
         if (longest->check > 0 && longest->length >= seconds(60))
@@ -288,4 +288,4 @@ const FormatEntry etcd_format = warnings_entry<etcd_syncs>(
      Measure::DiskSync},
     "no line says 'slow fdatasync' or 'sync duration of'");
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

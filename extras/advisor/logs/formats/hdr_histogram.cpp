@@ -6,7 +6,7 @@
 #include <bit>
 #include <optional>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 constexpr std::uint32_t compressed_cookie = 0x1c849304;
@@ -103,7 +103,7 @@ Result<std::vector<HdrCount>> decode_hdr(std::string_view base64) {
         return damaged(
             "expected a histogram in the second encoding of HdrHistogram (V2), compressed");
     if (big_endian(*bytes, 4, 4) > bytes->size() - 8) return damaged("the histogram is cut off");
-    const auto body = inflated(
+    const auto body = input::inflated(
         std::string_view(*bytes).substr(8, static_cast<std::size_t>(big_endian(*bytes, 4, 4))),
         most_bytes);
     constexpr std::size_t header = 40;
@@ -122,4 +122,4 @@ Result<std::vector<HdrCount>> decode_hdr(std::string_view base64) {
                      std::string_view(*body).substr(header, static_cast<std::size_t>(size)));
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// `count` values in (from, up_to].
 struct HdrCount {
@@ -19,4 +19,4 @@ struct HdrCount {
 /// version of its encoding.
 Result<std::vector<HdrCount>> decode_hdr(std::string_view base64);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

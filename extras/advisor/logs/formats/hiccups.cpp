@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Joins buckets until each is so wide that one sample more or less does not add or remove a stop.
@@ -43,4 +43,4 @@ std::vector<HdrCount> stops_behind(const std::vector<HdrCount>& samples, std::in
     return stops;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Computes the stops behind the samples of one interval of jHiccup.
 ///
@@ -19,4 +19,4 @@ namespace lockstep::data {
 /// resolutions, whichever is larger.
 std::vector<HdrCount> stops_behind(const std::vector<HdrCount>& samples, std::int64_t resolution);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Reads the end of a record: ", 0.0123 secs", or Shenandoah's ", 12.3 ms".
@@ -13,9 +13,9 @@ std::optional<Duration> record_length(std::string_view text) {
     if (!in_ms && !text.ends_with(" secs")) return std::nullopt;
     text.remove_suffix(in_ms ? 3 : 5);
     std::string_view digits = take_suffix(text, "0123456789.,-");
-    const auto number = take_decimal(digits);
-    if (!number || !digits.empty() || !trimmed(text).ends_with(',')) return std::nullopt;
-    return scaled(*number, in_ms ? ns_per_ms : ns_per_s);
+    const auto number = input::take_decimal(digits);
+    if (!number || !digits.empty() || !input::trimmed(text).ends_with(',')) return std::nullopt;
+    return input::scaled(*number, in_ms ? input::ns_per_ms : input::ns_per_s);
 }
 
 bool is_concurrent_record(std::string_view text) {
@@ -26,13 +26,13 @@ bool is_concurrent_record(std::string_view text) {
 }  // namespace
 
 bool is_jdk8_collection(std::string_view text) {
-    if (take(text, "[Pause "))
+    if (input::take(text, "[Pause "))
         return starts_with_any(text, {"Init ", "Final ", "Full", "Degenerated"});
     if (starts_with_any(text, {"[Full GC", "[Inc GC"})) return true;
-    if (!take(text, "[GC")) return false;
+    if (!input::take(text, "[GC")) return false;
     // Other words follow in phases ("[GC Worker Start") and in names of threads ("[GC Daemon]").
-    text = trimmed(text);
-    return text.empty() || is_digit(text.front()) ||
+    text = input::trimmed(text);
+    return text.empty() || input::is_digit(text.front()) ||
            starts_with_any(text, {"(", "[", "{", "#", ",", "--", "pause", "remark", "cleanup",
                                   "Before GC", "Adaptive", "PSAdaptive", "Desired", "TLAB"});
 }
@@ -64,7 +64,7 @@ void Jdk8Records::open(std::string_view text, bool stamped, Sink& sink) {
     if (concurrent) sink.skip(concurrent_phases);
     if (concurrent && mentions(text.substr(0, text.find(']')), "/")) times_owed_ = true;
     if (text.starts_with("[Times:")) {
-        if (just_paused_ && !times_owed_) pauses_.elapsed(after(text, "real="), sink);
+        if (just_paused_ && !times_owed_) pauses_.elapsed(input::after(text, "real="), sink);
         just_paused_ = times_owed_ = false;
     }
     if (open_.size() < deepest) open_.push_back(concurrent ? Kind::Concurrent : Kind::Detail);
@@ -104,4 +104,4 @@ void Jdk8Records::end_pause(Sink& sink) {
     pause_.reset();
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

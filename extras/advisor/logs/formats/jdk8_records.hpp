@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Follows the brackets in a log of JDK 8. A collection contains phases and sometimes another
 /// collection, and may continue over many lines. Concurrent threads write their records into it.
@@ -47,4 +47,4 @@ private:
 /// True if `text` begins with the opening bracket of a collection that stops the program.
 bool is_jdk8_collection(std::string_view text);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

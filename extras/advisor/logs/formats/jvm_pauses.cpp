@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// More than the collections of one safepoint.
@@ -90,8 +90,8 @@ void JvmPauses::stall(const Pause& pause, Sink& sink) {
 }
 
 void JvmPauses::elapsed(std::optional<std::string_view> seconds, const Sink& sink) {
-    const auto number = seconds ? take_decimal(*seconds) : std::nullopt;
-    const Duration length = scaled(number.value_or(Decimal{}), ns_per_s);
+    const auto number = seconds ? input::take_decimal(*seconds) : std::nullopt;
+    const Duration length = input::scaled(number.value_or(input::Decimal{}), input::ns_per_s);
     if (length > longest_elapsed_.length && is_possible_pause(length))
         longest_elapsed_ = {std::nullopt, length, sink.line()};
 }
@@ -109,7 +109,7 @@ void JvmPauses::finish(std::string_view flag, Sink& sink) {
         sink.note(fmt::format(
             "the collection in line {} took {} of real time, longer than any logged pause; the "
             "program probably stood still for that long",
-            longest_elapsed_.line, harness::span_text(longest_elapsed_.length)));
+            longest_elapsed_.line, text::span_text(longest_elapsed_.length)));
     if (!has_safepoints_ && !sink.empty())
         sink.note(
             fmt::format("this log contains only the pauses of collections; run Java with {} to log "
@@ -117,4 +117,4 @@ void JvmPauses::finish(std::string_view flag, Sink& sink) {
                         flag));
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 inline constexpr std::string_view concurrent_phases =
     "concurrent phases, which do not stop the program";
@@ -52,4 +52,4 @@ private:
     bool has_safepoints_ = false;
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -9,7 +9,7 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 template <class Object>
@@ -110,4 +110,4 @@ std::vector<std::string> LinePattern::names() const {
     return all;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

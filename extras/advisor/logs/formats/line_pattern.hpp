@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// A user's regular expression, in the syntax of Perl. Lines of any length are safe to search: the
 /// search does not use the stack, and its work is limited for each line and for all together.
@@ -35,4 +35,4 @@ private:
     std::unique_ptr<State> state_;
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <string>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// "26/03/01 10:00:48 WARN", the console format of Hadoop and Spark.
@@ -18,7 +18,7 @@ std::optional<WallTime> hadoop_console_time(std::string_view text) {
     std::string date = "20" + std::string(text.substr(0, 17));
     std::ranges::replace(date, '/', '-');
     std::string_view rest = date;
-    return take_wall_time(rest);
+    return input::take_wall_time(rest);
 }
 
 /// True for what stands before the time in a line, such as "WARN  [Service Thread] " or the name of
@@ -40,7 +40,7 @@ std::optional<WallTime> time_after_prefix(std::string_view text, bool anywhere) 
     const std::string_view front = text.substr(0, longest_prefix);
     for (auto at = front.find('-', 4); at < front.size(); at = front.find('-', at + 1)) {
         std::string_view rest = text.substr(at - 4);
-        if (const auto wall = take_wall_time(rest))
+        if (const auto wall = input::take_wall_time(rest))
             return anywhere || is_line_prefix(text.substr(0, at - 4)) ? wall : std::nullopt;
     }
     return std::nullopt;
@@ -50,7 +50,7 @@ std::optional<WallTime> time_after_prefix(std::string_view text, bool anywhere) 
 
 Stamp time_in_line(std::string_view text, bool anywhere) {
     std::string_view rest = text;
-    if (const auto wall = take_wall_time(rest)) return {wall, std::nullopt};
+    if (const auto wall = input::take_wall_time(rest)) return {wall, std::nullopt};
     if (const auto wall = hadoop_console_time(text)) return {wall, std::nullopt};
     if (const auto time = controller_time(text))
         return time->has_year ? Stamp{time->wall, std::nullopt}
@@ -58,7 +58,7 @@ Stamp time_in_line(std::string_view text, bool anywhere) {
     return {time_after_prefix(text, anywhere), std::nullopt};
 }
 
-void LogTimes::see(const LogLine& line, bool anywhere) {
+void LogTimes::see(const input::LogLine& line, bool anywhere) {
     // A wrapper's time has a zone, which most programs leave out.
     Stamp time = line.time && line.has_year ? Stamp{line.time, std::nullopt}
                                             : time_in_line(line.text, anywhere);
@@ -105,4 +105,4 @@ void add_reports(const std::vector<Report>& reports, const LogTimes& log, Measur
     stamp(log.latest);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

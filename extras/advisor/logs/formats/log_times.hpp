@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Returns the time that a program wrote at the front of its line. A time without a year is given
 /// as an uptime. With `anywhere`, any text may stand before the time.
@@ -20,7 +20,7 @@ struct LogTimes {
     Stamp latest;
     Stamp current;  ///< of the last line that had a time
 
-    void see(const LogLine& line, bool anywhere);
+    void see(const input::LogLine& line, bool anywhere);
 };
 
 /// A length that a program reported.
@@ -36,4 +36,4 @@ struct Report {
 void add_reports(const std::vector<Report>& reports, const LogTimes& log, Measure measure,
                  Sink& sink);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

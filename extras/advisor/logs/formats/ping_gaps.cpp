@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Sequence numbers have 16 bits. A number this far ahead belongs to a late answer.
@@ -92,4 +92,4 @@ PingRun::Outcome PingRun::end(std::uint64_t line) {
     return {std::move(gaps_), took, guessed};
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Packets in a row that got no answer.
 struct PingGap {
@@ -53,4 +53,4 @@ private:
     std::optional<Duration> summary_interval_;
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <string>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 constexpr Duration whole_day = seconds(86'400);
@@ -50,7 +50,7 @@ bool PingStamps::stamp_date(std::string_view prefix, Sink& sink) {
     if (!now[0] && !now[1]) return false;
     // Times without seconds would make most outages last no time.
     std::string_view rest = prefix;
-    const bool since_1970 = take_decimal(rest) && rest.empty();
+    const bool since_1970 = input::take_decimal(rest) && rest.empty();
     if (!since_1970 && std::ranges::count(prefix, ':') < 2) return false;
     possible_ = {now[0].has_value(), now[1].has_value()};
     std::optional<Duration> step;
@@ -80,11 +80,12 @@ bool PingStamps::stamp_date(std::string_view prefix, Sink& sink) {
 }
 
 bool PingStamps::stamp_time_of_day(std::string_view prefix, Sink& sink) {
-    std::string_view clock = take_word(prefix);
-    while (!clock.empty() && !table::is_time_of_day(clock)) clock = take_word(prefix);
+    std::string_view clock = input::take_word(prefix);
+    while (!clock.empty() && !table::is_time_of_day(clock)) clock = input::take_word(prefix);
     if (std::ranges::count(clock, ':') < 2) return false;
     std::string text = "2000-01-01 " + std::string(clock);
-    if (const std::string_view half = take_word(prefix); table::is_one_of(half, "AM PM am pm"))
+    if (const std::string_view half = input::take_word(prefix);
+        table::is_one_of(half, "AM PM am pm"))
         text += half;
     const auto now = table::parse_time(text, table::DateOrder::DayFirst);
     if (!now) return false;
@@ -103,4 +104,4 @@ void PingStamps::advance(Duration step, std::string_view why_no_date, Sink& sink
     sink.stamp({std::nullopt, up_});
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Reads the local times that a script writes before the lines of ping, which on Windows has no
 /// times of its own: "3/14/2026 2:05:00 PM - Reply from ...".
@@ -34,4 +34,4 @@ private:
     std::optional<Duration> up_;  ///< set once the steps count
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <map>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// How the numbers of servers that are up and down change at one time.
@@ -98,7 +98,7 @@ void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink) {
         for (const RangeSample& sample : series.samples) {
             sink.stamp_in_any_order(sample.at);
             // An average of states hides how long the service was down.
-            if (!std::ranges::all_of(sample.value, is_digit))
+            if (!std::ranges::all_of(sample.value, input::is_digit))
                 sink.unreadable("samples that are neither up (1) nor down (0)");
         }
         if (sink.refused()) return;
@@ -117,7 +117,7 @@ void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink) {
     if (missing.ns > 0)
         sink.note(
             fmt::format("samples are missing for {}; if that was an outage, it is missing too",
-                        harness::span_text(missing)));
+                        text::span_text(missing)));
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 struct RangeSample {
     WallTime at;
@@ -34,4 +34,4 @@ RangeSteps steps_of(const std::vector<RangeSeries>& all);
 /// down.
 void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

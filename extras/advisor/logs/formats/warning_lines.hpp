@@ -6,7 +6,7 @@
 #include <string_view>
 
 /// The lines in which servers warn about their own pauses and disks.
-namespace lockstep::data {
+namespace lockstep::logs {
 
 struct Warning {
     enum class Kind : std::uint8_t {
@@ -42,4 +42,4 @@ Warning zookeeper_warning(std::string_view line);
 /// The text of etcd up to 3.4, and the JSON of later versions.
 Warning etcd_warning(std::string_view line);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -8,7 +8,7 @@
 #include <span>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 struct LogTimes;
 
@@ -125,4 +125,4 @@ extern const FormatEntry probe_format;
 extern const FormatEntry csv_format;
 extern const FormatEntry numbers_format;
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

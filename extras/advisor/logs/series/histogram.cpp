@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <bit>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 std::size_t Histogram::slot_of(std::uint64_t ns) {
     if (ns < (std::uint64_t{1} << (precision + 1))) return ns;
@@ -70,4 +70,4 @@ Histogram histogram_of(const Series& series) {
     return histogram;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

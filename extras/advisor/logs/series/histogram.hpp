@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// The distribution of lengths, in constant memory. Lengths are accurate to 0.1%.
 class Histogram {
@@ -46,4 +46,4 @@ private:
 /// The series must have points.
 Histogram histogram_of(const Series& series);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -4,7 +4,7 @@
 #include <initializer_list>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 inline bool mentions(std::string_view line, std::string_view words) {
     return line.contains(words);
@@ -25,4 +25,4 @@ inline std::string_view take_suffix(std::string_view& text, std::string_view cha
     return suffix;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

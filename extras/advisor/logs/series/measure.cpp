@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 constexpr std::array<std::pair<std::string_view, Measure>, 5> names{{
@@ -17,11 +17,11 @@ constexpr std::array<std::pair<std::string_view, Measure>, 5> names{{
 
 constexpr std::array<std::pair<std::string_view, std::int64_t>, 6> units{{
     {"ns", 1},
-    {"us", ns_per_us},
-    {"ms", ns_per_ms},
-    {"s", ns_per_s},
-    {"m", 60 * ns_per_s},
-    {"h", 3'600 * ns_per_s},
+    {"us", input::ns_per_us},
+    {"ms", input::ns_per_ms},
+    {"s", input::ns_per_s},
+    {"m", 60 * input::ns_per_s},
+    {"h", 3'600 * input::ns_per_s},
 }};
 
 }  // namespace
@@ -44,4 +44,4 @@ std::optional<std::int64_t> unit_named(std::string_view name) {
     return std::nullopt;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

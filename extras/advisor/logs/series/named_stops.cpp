@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 using Topic = NamedStop::Topic;
@@ -77,7 +77,7 @@ std::optional<Duration> take_named_length(std::string_view& text,
     const std::string_view all = text;
     std::string number(text.substr(0, text.find_first_not_of("0123456789.,:")));
     text.remove_prefix(number.size());
-    while (!is_digit(number.back())) number.pop_back();
+    while (!input::is_digit(number.back())) number.pop_back();
     const bool ends_clause = number.size() < all.size() - text.size();
     // "00:00:48" is a length, unless it may as well be a time of day.
     if (announced && std::ranges::count(number, ':') == 2 &&
@@ -87,16 +87,16 @@ std::optional<Duration> take_named_length(std::string_view& text,
         return clock ? std::optional(clock->value) : std::nullopt;
     }
     std::string_view rest = text;
-    take(rest, "]");
-    take(rest, " ");
+    input::take(rest, "]");
+    input::take(rest, " ");
     const std::string_view letters(rest.begin(), std::ranges::find_if_not(rest, is_alphabetic));
     std::int64_t unit = ends_clause ? 0 : table::unit_of_word(table::folded(letters));
     // "512m" and "24M" are more often sizes, and "5d" is part of an ID.
     const bool doubtful = letters.size() == 1 && letters != "s";
-    if (unit != 0 && rest.size() > letters.size() && is_digit(rest[letters.size()])) {
+    if (unit != 0 && rest.size() > letters.size() && input::is_digit(rest[letters.size()])) {
         rest = all;
-        const auto span = take_span(rest);  // "1m30s"
-        if (!span || (!rest.empty() && is_digit(rest.front()))) return std::nullopt;
+        const auto span = input::take_span(rest);  // "1m30s"
+        if (!span || (!rest.empty() && input::is_digit(rest.front()))) return std::nullopt;
         text = rest;
         return span;
     }
@@ -107,7 +107,7 @@ std::optional<Duration> take_named_length(std::string_view& text,
         text = rest.substr(letters.size());
     else if (before.size() > 1 && (text.empty() || !is_alphabetic(text.front())))
         unit = table::unit_of_word(before);
-    if (unit == 0 || unit > 3'600 * ns_per_s || mentions(number, ":")) return std::nullopt;
+    if (unit == 0 || unit > 3'600 * input::ns_per_s || mentions(number, ":")) return std::nullopt;
     auto length = table::parse_length(number, '.', unit);
     if (!length) length = table::parse_length(number, ',', unit);
     return length ? std::optional(length->value) : std::nullopt;
@@ -124,7 +124,7 @@ std::vector<Token> tokens_of_line(std::string_view text) {
             tokens.push_back({"", iso, assigned, clause});
         } else if (is_alphabetic(c)) {
             tokens.push_back({take_camel_word(text), std::nullopt, assigned, clause});
-        } else if (is_digit(c)) {
+        } else if (input::is_digit(c)) {
             const auto length = take_named_length(text, tokens);
             const bool in_name = is_alphabetic(last) || last == '-' || last == '_';
             tokens.push_back({"", in_name ? std::nullopt : length, assigned, clause});
@@ -331,11 +331,11 @@ private:
 /// Removes the stamps before a message. An uptime such as "[159.268s]" looks like a length.
 std::string_view without_stamps(std::string_view line) {
     while (true) {
-        line = trimmed(line);
+        line = input::trimmed(line);
         const std::size_t end = line.find(']');
         if (!line.starts_with('[') || end == std::string_view::npos) return line;
-        const std::string_view inside = trimmed(line.substr(1, end - 1));
-        if (inside.empty() || !is_digit(inside.front())) return line;
+        const std::string_view inside = input::trimmed(line.substr(1, end - 1));
+        if (inside.empty() || !input::is_digit(inside.front())) return line;
         line.remove_prefix(end + 1);
     }
 }
@@ -369,4 +369,4 @@ bool hints_at(const NamedStop& stop, Measure measure) {
            (stop.topic == Topic::Timeout && measure != Measure::DiskSync);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Returns the longest pause, timeout, sync or outage that a line of any format says has happened.
 /// Settings such as "sessionTimeout=30000" or "pause target 200ms" are none. The result has no line
@@ -17,4 +17,4 @@ bool belongs_to(const NamedStop& stop, Measure measure);
 /// True if the stop may be a consequence of an event of this measure.
 bool hints_at(const NamedStop& stop, Measure measure);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

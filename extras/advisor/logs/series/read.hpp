@@ -12,7 +12,7 @@
 #include <vector>
 
 /// Reads logs of pauses, latencies, disk syncs and lost leases.
-namespace lockstep::data {
+namespace lockstep::logs {
 
 struct ReadOptions {
     std::string format;  ///< a name from formats(); empty: detect it by the lines
@@ -74,4 +74,4 @@ std::optional<Measure> measure_named(std::string_view name);
 /// Returns a unit of time in nanoseconds, or std::nullopt if the name is not a unit of time.
 std::optional<std::int64_t> unit_named(std::string_view name);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -8,7 +8,7 @@
 #include <vector>
 
 /// Measurements from logs, which are the input of the lease explorer.
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// What a length in a log measures.
 enum class Measure : std::uint8_t {
@@ -79,4 +79,4 @@ struct Series {
 /// times.
 std::optional<WallTime> wall_time_at(const Series& series, Duration at);
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -8,7 +8,7 @@
 #include <array>
 #include <functional>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 std::uint32_t narrowed(std::uint64_t line) {
@@ -63,7 +63,7 @@ void Sink::stamp_in_order(const Stamp& stamp) {
         refuse(
             fmt::format("the time goes back by {}; expected the lines in the order of their times, "
                         "so sort them, or split the file here",
-                        harness::span_text(moment.distance)));
+                        text::span_text(moment.distance)));
     now_ = moment.at;
 }
 
@@ -103,7 +103,7 @@ void Sink::at(Measure measure, Duration at, Duration length) {
             fmt::format("a length of {} is too long; expected at most 30 days, so check its unit "
                         "(--unit) and its column (--column)",
                         length == Duration::max() ? std::string("more than 292 years")
-                                                  : harness::long_span_text(length)));
+                                                  : text::long_span_text(length)));
     const bool timed = !time_axis_.empty();
     if (timed) {
         time_axis_.begins(at);
@@ -188,18 +188,18 @@ std::vector<std::string> Sink::notes() const {
     std::vector<std::string> all = notes_;
     const auto times = [](const Jumps& jumps) {
         return jumps.times == 1 ? std::string("once")
-                                : fmt::format("{} times", harness::grouped(jumps.times));
+                                : fmt::format("{} times", text::grouped(jumps.times));
     };
     if (back_.times > 0)
         all.push_back(
             fmt::format("the clock was set back {}, first in line {} by {}; how much time passed "
                         "at that moment is unknown and does not count",
-                        times(back_), back_.first_line, harness::span_text(back_.first_distance)));
+                        times(back_), back_.first_line, text::span_text(back_.first_distance)));
     if (wall_off_.times > 0)
         all.push_back(fmt::format(
             "the wall clock was set back {}, first in line {} by {}; Lockstep used the uptime "
             "instead",
-            times(wall_off_), wall_off_.first_line, harness::span_text(wall_off_.first_distance)));
+            times(wall_off_), wall_off_.first_line, text::span_text(wall_off_.first_distance)));
     if (restarts_.times > 0)
         all.push_back(fmt::format(
             "the process was restarted {}, first in line {}; its runs count one after the other",
@@ -207,4 +207,4 @@ std::vector<std::string> Sink::notes() const {
     return all;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

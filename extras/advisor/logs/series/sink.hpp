@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// What one file contains about one measure.
 struct Found {
@@ -139,4 +139,4 @@ private:
     std::optional<Error> refused_;
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

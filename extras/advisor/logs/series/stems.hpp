@@ -5,7 +5,7 @@
 #include <initializer_list>
 #include <string_view>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// A fast filter: tells in one pass whether a line contains any of many parts of words, in upper or
 /// lower case. Parsing a line word by word is slow, so readers parse only the lines that match.
@@ -44,4 +44,4 @@ private:
     std::array<std::uint32_t, 2'048 + 64> slots_{};
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
-constexpr std::int64_t one_minute = 60 * ns_per_s;
+constexpr std::int64_t one_minute = 60 * input::ns_per_s;
 constexpr std::int64_t one_hour = 60 * one_minute;
 constexpr std::int64_t one_day = 24 * one_hour;
 
@@ -20,7 +20,7 @@ void take_thousands(std::string_view& text, char decimal_mark, std::string& digi
     const std::string_view mark = text.substr(0, 1);
     if (mark.front() == decimal_mark || mark.find_first_of(".,' _") != 0) return;
     std::string groups;
-    for (std::string_view rest = text; take(rest, mark);) {
+    for (std::string_view rest = text; input::take(rest, mark);) {
         const std::string_view group = take_digit_run(rest);
         groups += group;
         if (group.size() == 2 && mark == ",") continue;
@@ -30,15 +30,15 @@ void take_thousands(std::string_view& text, char decimal_mark, std::string& digi
     }
 }
 
-std::optional<Decimal> take_amount(std::string_view& text, char decimal_mark) {
+std::optional<input::Decimal> take_amount(std::string_view& text, char decimal_mark) {
     std::string plain(take_digit_run(text));
     take_thousands(text, decimal_mark, plain);
-    if (take(text, {&decimal_mark, 1})) plain.append(".").append(take_digit_run(text));
+    if (input::take(text, {&decimal_mark, 1})) plain.append(".").append(take_digit_run(text));
     if (text.starts_with('e'))
         for (const std::string_view power : {"e-", "e+", "e"})
-            if (take(text, power)) plain.append(power).append(take_digit_run(text));
+            if (input::take(text, power)) plain.append(power).append(take_digit_run(text));
     std::string_view rest = plain;
-    const auto number = take_decimal(rest, false);
+    const auto number = input::take_decimal(rest, false);
     return rest.empty() ? number : std::nullopt;
 }
 
@@ -47,24 +47,26 @@ Duration capped_sum(Duration a, Duration b) {
 }
 
 /// Parses the rest of "1:02:03.5" or "3:10", after the first number and its colon.
-std::optional<Length> clock_length(Decimal first, std::string_view rest, std::int64_t unit) {
-    const auto second = take_decimal(rest);
-    const bool has_third = take(rest, ":");
-    const auto third = has_third ? take_decimal(rest) : Decimal{};
+std::optional<Length> clock_length(input::Decimal first, std::string_view rest, std::int64_t unit) {
+    const auto second = input::take_decimal(rest);
+    const bool has_third = input::take(rest, ":");
+    const auto third = has_third ? input::take_decimal(rest) : input::Decimal{};
     if (!second || !third || first.exponent != 0) return std::nullopt;
-    if (whole(*second).value_or(60) >= 60 || whole(*third).value_or(60) >= 60) return std::nullopt;
+    if (input::whole(*second).value_or(60) >= 60 || input::whole(*third).value_or(60) >= 60)
+        return std::nullopt;
     if (!rest.empty()) {
-        unit = unit_of_word(trimmed(rest));
+        unit = unit_of_word(input::trimmed(rest));
         if (unit != one_hour && (has_third || unit != one_minute)) return std::nullopt;
     }
     if (has_third)
         unit = one_hour;
-    else if (unit == ns_per_s || (unit == 0 && second->exponent < 0))
+    else if (unit == input::ns_per_s || (unit == 0 && second->exponent < 0))
         unit = one_minute;
     if (unit != one_hour && unit != one_minute)
-        return Length{{}, ns_per_s, Length::Lacks::ClockUnit};
-    const Duration tail = scaled(*second, unit / 60) + scaled(*third, ns_per_s);
-    return Length{capped_sum(scaled(first, unit), tail), ns_per_s};
+        return Length{{}, input::ns_per_s, Length::Lacks::ClockUnit};
+    const Duration tail =
+        input::scaled(*second, unit / 60) + input::scaled(*third, input::ns_per_s);
+    return Length{capped_sum(input::scaled(first, unit), tail), input::ns_per_s};
 }
 
 /// Parses numbers with their units, from the largest unit to the smallest.
@@ -75,10 +77,10 @@ std::optional<Length> sum_of_parts(std::string_view text, char mark, std::int64_
         if (!number) return std::nullopt;
         const bool first = sum.own_unit == 0;
         if (first && text.empty())
-            return Length{scaled(*number, column_unit), 0,
+            return Length{input::scaled(*number, column_unit), 0,
                           column_unit == 0 && number->digits != 0 ? Length::Lacks::Unit
                                                                   : Length::Lacks::Nothing};
-        if ((first || sum.own_unit == one_day) && take(text, ":")) {
+        if ((first || sum.own_unit == one_day) && input::take(text, ":")) {
             auto clock = clock_length(*number, text, first ? column_unit : one_hour);
             if (clock) clock->value = capped_sum(clock->value, sum.value);
             return clock;
@@ -86,10 +88,10 @@ std::optional<Length> sum_of_parts(std::string_view text, char mark, std::int64_
         drop_any(text, " ");
         const std::int64_t unit = unit_of_word(take_letters(text));
         if (unit == 0 || (!first && unit >= sum.own_unit)) return std::nullopt;
-        sum = {capped_sum(sum.value, scaled(*number, unit)), unit};
+        sum = {capped_sum(sum.value, input::scaled(*number, unit)), unit};
         if (text == "." || text.starts_with(". ")) text.remove_prefix(1);
         drop_any(text, " ,:");
-        take(text, "and ");
+        input::take(text, "and ");
     } while (!text.empty());
     return sum;
 }
@@ -98,10 +100,12 @@ std::optional<Length> sum_of_parts(std::string_view text, char mark, std::int64_
 
 std::int64_t unit_of_word(std::string_view word) {
     static constexpr std::array<std::pair<std::int64_t, std::string_view>, 8> names{{
-        {ns_per_ms, "ms msec msecs millis millisecond milliseconds millisekunden millisecondes"},
-        {ns_per_s, "s sec secs second seconds sek sekunde sekunden seconde secondes seg segundos"},
+        {input::ns_per_ms,
+         "ms msec msecs millis millisecond milliseconds millisekunden millisecondes"},
+        {input::ns_per_s,
+         "s sec secs second seconds sek sekunde sekunden seconde secondes seg segundos"},
         {one_minute, "m min mins minute minutes minuten minuto minutos"},
-        {ns_per_us, "us usec usecs micros microsecond microseconds"},
+        {input::ns_per_us, "us usec usecs micros microsecond microseconds"},
         {1, "ns nsec nsecs nanos nanosecond nanoseconds"},
         {one_hour, "h hr hrs hour hours std stunde stunden heure heures hora horas"},
         {one_day, "d day days"},
@@ -114,14 +118,14 @@ std::int64_t unit_of_word(std::string_view word) {
 
 std::optional<Length> parse_length(std::string_view field, char decimal_mark,
                                    std::int64_t column_unit) {
-    if (!field.empty() && !is_digit(field.front()))
+    if (!field.empty() && !input::is_digit(field.front()))
         for (const std::string_view filler : {"'", "~", "about ", "approx.", "ca.", "+", " "})
-            take(field, filler);
-    const bool negative = take(field, "-");
+            input::take(field, filler);
+    const bool negative = input::take(field, "-");
     std::string iso;
     // ISO 8601. An "m" before the "t" would mean months.
     if (field.starts_with('p') && field.find('t') <= field.find('m') &&
-        field.find_first_of("dt") != std::string_view::npos && !is_digit(field.back())) {
+        field.find_first_of("dt") != std::string_view::npos && !input::is_digit(field.back())) {
         iso = field.substr(1);
         std::erase(iso, 't');
         field = iso;
@@ -141,4 +145,4 @@ bool is_blank(std::string_view field) {
     return field.empty() || field == "no data" || is_one_of(field, "null nan undefined none -");
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

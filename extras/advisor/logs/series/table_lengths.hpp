@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 struct Length {
     enum class Lacks : std::uint8_t {
@@ -33,4 +33,4 @@ std::int64_t unit_of_word(std::string_view word);
 /// True if a folded field says that nothing was measured, as dashboards do between samples.
 bool is_blank(std::string_view field);
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
 /// Returns where the first field of `text` ends, or std::nullopt if its quote is still open. As in
@@ -27,7 +27,7 @@ std::optional<std::size_t> end_of_field(std::string_view text, char separator) {
 std::string unquoted(std::string_view field) {
     if (field.size() < 2 || !field.starts_with('"') || !field.ends_with('"'))
         return std::string(field);
-    field = trimmed(field.substr(1, field.size() - 2));
+    field = input::trimmed(field.substr(1, field.size() - 2));
     std::string plain;
     for (; !field.empty(); field.remove_prefix(field.starts_with("\"\"") ? 2 : 1))
         plain += field.front();
@@ -42,7 +42,7 @@ std::optional<std::vector<std::string>> split_at(char separator, std::string_vie
         drop_any(text, " ");
         const auto end = end_of_field(text, separator);
         if (!end) return std::nullopt;
-        fields.push_back(unquoted(trimmed(text.substr(0, *end))));
+        fields.push_back(unquoted(input::trimmed(text.substr(0, *end))));
         if (*end == text.size()) return fields;
         text.remove_prefix(*end + 1);
     }
@@ -71,9 +71,9 @@ std::optional<Row> RowSplitter::take(std::string_view text, std::uint64_t line) 
 }
 
 bool is_comment(std::string_view line) {
-    line = trimmed(line);
+    line = input::trimmed(line);
     if (line.starts_with("```")) return true;
-    if (!take(line, "#")) return false;
+    if (!input::take(line, "#")) return false;
     const std::string_view field = line.substr(0, line.find_first_of(",;\t|"));
     if (is_one_of(field, "VALUE! N/A REF! DIV/0! NUM! NAME? WERT! NV BEZUG!")) return false;
     // "#ops,90s" is a row whose label begins with the mark.
@@ -86,7 +86,7 @@ bool is_comment(std::string_view line) {
     }
     constexpr std::size_t longest_id = 7;  // a longer number is the time of a disabled row
     return field.size() == line.size() || field.size() > longest_id ||
-           !std::ranges::all_of(field, is_digit);
+           !std::ranges::all_of(field, input::is_digit);
 }
 
 std::string folded(std::string_view text) {
@@ -94,11 +94,12 @@ std::string folded(std::string_view text) {
     while (!text.empty()) {
         const char c = text.front();
         const bool ascii = static_cast<unsigned char>(c) < 0x80;
-        if (!ascii && (take(text, "\u00a0") || take(text, "\u202f") || take(text, "\u2009"))) {
+        if (!ascii && (input::take(text, "\u00a0") || input::take(text, "\u202f") ||
+                       input::take(text, "\u2009"))) {
             out += ' ';
-        } else if (!ascii && take(text, "\u2019")) {
+        } else if (!ascii && input::take(text, "\u2019")) {
             out += '\'';
-        } else if (!ascii && (take(text, "\u00b5") || take(text, "\u03bc"))) {
+        } else if (!ascii && (input::take(text, "\u00b5") || input::take(text, "\u03bc"))) {
             out += 'u';  // micro
         } else if (!ascii && text.substr(0, 3) >= "\uff0c" && text.substr(0, 3) <= "\uff1a") {
             out += static_cast<char>(text[2] - '\x90' + '0');  // full-width digits and marks
@@ -108,7 +109,7 @@ std::string folded(std::string_view text) {
             text.remove_prefix(1);
         }
     }
-    return std::string(trimmed(out));
+    return std::string(input::trimmed(out));
 }
 
 bool is_one_of(std::string_view word, std::string_view list) {
@@ -128,11 +129,11 @@ std::string_view take_letters(std::string_view& text) {
 }
 
 std::string_view take_digit_run(std::string_view& text) {
-    return take_while(text, is_digit);
+    return take_while(text, input::is_digit);
 }
 
 void drop_any(std::string_view& text, std::string_view characters) {
     text.remove_prefix(std::min(text.find_first_not_of(characters), text.size()));
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -7,7 +7,7 @@
 #include <vector>
 
 /// Reads tables as spreadsheets and dashboards export them.
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// The separator of a table that has only one column.
 inline constexpr char no_separator = '\n';
@@ -54,4 +54,4 @@ std::string_view take_digit_run(std::string_view& text);
 /// Removes all characters at the front that are in `characters`.
 void drop_any(std::string_view& text, std::string_view characters);
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
 /// Returns -1 unless there are one to four digits.
@@ -24,7 +24,7 @@ int small_number(std::string_view digits) {
 /// Returns the position of the name that `word` abbreviates, from 1, or zero.
 int position_among(std::string_view word, std::string_view names) {
     for (int position = 1; word.size() >= 3 && !names.empty(); ++position)
-        if (take_word(names).starts_with(word)) return position;
+        if (input::take_word(names).starts_with(word)) return position;
     return 0;
 }
 
@@ -40,7 +40,7 @@ DatePart take_date_part(std::string_view& text) {
                                "october november december"),
                 true};
     const int value = small_number(take_digit_run(text));
-    for (const std::string_view ordinal : {"st", "nd", "rd", "th"}) take(text, ordinal);
+    for (const std::string_view ordinal : {"st", "nd", "rd", "th"}) input::take(text, ordinal);
     return {value, false};
 }
 
@@ -77,13 +77,13 @@ std::optional<WallTime> take_date(std::string_view& text, DateOrder order) {
 /// Returns how far a zone is ahead of UTC: "z", "cet", "+01:00", "gmt+1", "+0100 cet".
 std::optional<Duration> zone_offset(std::string_view text) {
     if (text.empty() || text == "uhr") return Duration{};
-    if (const auto known = zone_named(text)) return known;
-    if (!take(text, "utc")) take(text, "gmt");
-    const bool behind = take(text, "-");
-    if (!behind && !take(text, "+")) return std::nullopt;
+    if (const auto known = input::zone_named(text)) return known;
+    if (!input::take(text, "utc")) input::take(text, "gmt");
+    const bool behind = input::take(text, "-");
+    if (!behind && !input::take(text, "+")) return std::nullopt;
     const std::string_view digits = take_digit_run(text);
     int hhmm = small_number(digits) * (digits.size() <= 2 ? 100 : 1);
-    if (take(text, ":")) hhmm += small_number(take_digit_run(text));
+    if (input::take(text, ":")) hhmm += small_number(take_digit_run(text));
     drop_any(text, " ");
     take_letters(text);
     if (hhmm < 0 || hhmm > 1'400 || !text.empty()) return std::nullopt;
@@ -94,32 +94,33 @@ std::optional<Duration> zone_offset(std::string_view text) {
 std::optional<Duration> since_midnight(std::string_view text) {
     int hour = small_number(take_digit_run(text));
     const std::string_view mark = text.starts_with('.') ? "." : ":";
-    const bool full_hour = starts_with_any(trimmed(text), {"am", "pm"});
-    if (!full_hour && !take(text, mark)) return std::nullopt;
+    const bool full_hour = starts_with_any(input::trimmed(text), {"am", "pm"});
+    if (!full_hour && !input::take(text, mark)) return std::nullopt;
     const int minute = full_hour ? 0 : small_number(take_digit_run(text));
-    const auto second = take(text, mark) ? take_decimal(text) : Decimal{};
+    const auto second = input::take(text, mark) ? input::take_decimal(text) : input::Decimal{};
     if (hour < 0 || hour > 24 || minute < 0 || minute > 59 || !second ||
-        whole(*second).value_or(61) > 60)
+        input::whole(*second).value_or(61) > 60)
         return std::nullopt;
     drop_any(text, " ");
-    if (take(text, "am") || take(text, "a.m."))
+    if (input::take(text, "am") || input::take(text, "a.m."))
         hour %= 12;
-    else if (take(text, "pm") || take(text, "p.m."))
+    else if (input::take(text, "pm") || input::take(text, "p.m."))
         hour = hour % 12 + 12;
-    const auto ahead = zone_offset(trimmed(text));
+    const auto ahead = zone_offset(input::trimmed(text));
     if (!ahead) return std::nullopt;
-    return seconds(60) * (hour * 60 + minute) + scaled(*second, ns_per_s) - *ahead;
+    return seconds(60) * (hour * 60 + minute) + input::scaled(*second, input::ns_per_s) - *ahead;
 }
 
 std::optional<WallTime> counted_from_1970(std::string_view field) {
-    const auto number = take_decimal(field);
+    const auto number = input::take_decimal(field);
     // A spreadsheet shortens a time to 1.77236E+12, which is off by up to an hour.
     if (!number || !field.empty() || number->digits < 1'000'000) return std::nullopt;
-    const std::uint64_t since = whole(*number).value_or(0);
+    const std::uint64_t since = input::whole(*number).value_or(0);
     // For the years 1973 to 2200, the numbers of different units have separate ranges.
-    for (const std::int64_t unit : {ns_per_s, ns_per_ms, ns_per_us, std::int64_t{1}}) {
-        const auto from = static_cast<std::uint64_t>(100'000'000 * (ns_per_s / unit));
-        if (since >= from && since < 73 * from) return WallTime{scaled(*number, unit).ns};
+    for (const std::int64_t unit :
+         {input::ns_per_s, input::ns_per_ms, input::ns_per_us, std::int64_t{1}}) {
+        const auto from = static_cast<std::uint64_t>(100'000'000 * (input::ns_per_s / unit));
+        if (since >= from && since < 73 * from) return WallTime{input::scaled(*number, unit).ns};
     }
     return std::nullopt;
 }
@@ -128,7 +129,7 @@ std::optional<WallTime> counted_from_1970(std::string_view field) {
 std::string in_usual_form(std::string text) {
     const auto digits = [&text](std::size_t from, std::size_t count) {
         return text.size() >= from + count &&
-               std::ranges::all_of(text.substr(from, count), is_digit);
+               std::ranges::all_of(text.substr(from, count), input::is_digit);
     };
     // Java: "2026-03-01t10:00+01:00[europe/berlin]"
     if (text.ends_with(']') && digits(0, 4)) text.resize(std::min(text.find('['), text.size()));
@@ -152,7 +153,7 @@ std::string in_usual_form(std::string text) {
 std::optional<WallTime> parse_time(std::string_view field, DateOrder order) {
     // The usual form is read faster. take_wall_time() does not know the lengths of the months.
     std::string_view iso = field;
-    if (const auto wall = take_wall_time(iso); wall && iso.empty()) {
+    if (const auto wall = input::take_wall_time(iso); wall && iso.empty()) {
         const bool exists = field.substr(8, 2) <= "28" || parse_time(field.substr(0, 10), order);
         return exists ? wall : std::nullopt;
     }
@@ -161,7 +162,7 @@ std::optional<WallTime> parse_time(std::string_view field, DateOrder order) {
     std::string_view rest = text;
     const auto date = take_date(rest, order);
     drop_any(rest, "t.,@ ");
-    for (const std::string_view word : {"at ", "klo ", "kl. "}) take(rest, word);
+    for (const std::string_view word : {"at ", "klo ", "kl. "}) input::take(rest, word);
     if (!date || rest.empty()) return date;
     const auto time = since_midnight(rest);
     return time ? std::optional(*date + *time) : std::nullopt;
@@ -170,7 +171,8 @@ std::optional<WallTime> parse_time(std::string_view field, DateOrder order) {
 std::optional<std::int64_t> day_number_in_ms(std::string_view field) {
     constexpr std::int64_t day = 86'400'000;
     constexpr std::int64_t number_of_1970 = 25'569;
-    const std::int64_t ms = scaled(take_decimal(field).value_or(Decimal{}), day).ns;
+    const std::int64_t ms =
+        input::scaled(input::take_decimal(field).value_or(input::Decimal{}), day).ns;
     if (!field.empty() || ms < 40'000 * day || ms > 60'000 * day) return std::nullopt;
     return ms - number_of_1970 * day;
 }
@@ -187,4 +189,4 @@ bool is_time_of_day(std::string_view field) {
     return time_of_day(field).has_value();
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// How to read a date such as 01/02/2026.
 enum class DateOrder : std::uint8_t { DayFirst, MonthFirst };
@@ -24,4 +24,4 @@ std::optional<Duration> time_of_day(std::string_view field);
 /// True if the field is a time without a date: "14:05", "2:05:30 PM".
 bool is_time_of_day(std::string_view field);
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

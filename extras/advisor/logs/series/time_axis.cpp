@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// Threads may write their lines out of order by this much.
@@ -78,4 +78,4 @@ std::optional<WallTime> wall_time_at(const Series& series, Duration at) {
     return next->wall + (at - next->at);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// The clock readings in one line of a log.
 struct Stamp {
@@ -62,4 +62,4 @@ private:
     std::vector<Piece> pieces_;
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -9,7 +9,7 @@
 #include <deque>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 /// If a row has more lines, a closing quote is missing.
@@ -68,7 +68,8 @@ private:
                 sink.refuse_at(row_too_long, splitter_.open_since());
         } else if (row->line < first_row_) {
             // In a single column, a name cannot be told from a value that is a word.
-            if ((row->line != header_ || row->fields.size() == 1) && !trimmed(next.text).empty())
+            if ((row->line != header_ || row->fields.size() == 1) &&
+                !input::trimmed(next.text).empty())
                 sink.skip("lines above the first row");
             if (row->line != header_) sink.pass_over(next.text);
         } else if (body_->ends_at(*row)) {
@@ -79,7 +80,7 @@ private:
         } else if (options_.format == "numbers" && !table::is_blank(table::folded((*row)[0])) &&
                    table::is_text(*row)) {
             sink.refuse(fmt::format("found '{}'; expected a number, with or without a unit",
-                                    harness::printable(next.text.substr(0, 60))));
+                                    text::printable(next.text.substr(0, 60))));
         } else {
             if (row->line != next.number) check_swallowed(*row, sink);
             body_->take(*row, sink);
@@ -89,7 +90,7 @@ private:
     /// Two stray quotes turn all rows between them into one field.
     void check_swallowed(const table::Row& row, Sink& sink) const {
         for (std::string_view field : row.fields)
-            while (const auto rest = after(field, "\n")) {
+            while (const auto rest = input::after(field, "\n")) {
                 field = *rest;
                 const auto inner = table::RowSplitter(separator_.value_or(','))
                                        .take(field.substr(0, field.find('\n')), row.line);
@@ -212,4 +213,4 @@ const FormatEntry numbers_format{
     },
     "no line is a number"};
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 bool names_gauge(const std::string& name) {
@@ -70,4 +70,4 @@ void HeldValues::finish(Sink& sink) {
             doubtful_line_));
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Notices the samples of a gauge. A gauge such as "longest pause of the last two minutes" reports
 /// one pause in each sample of that time, and zero while there is none.
@@ -47,4 +47,4 @@ private:
     std::vector<Sample> undecided_;  ///< zeros and repeats before any sign of a gauge
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 void MissingAnswers::see(WallTime at, bool has_value) {
     // This bounds the memory. A gap at the end of a batch counts as two.
@@ -37,10 +37,10 @@ void MissingAnswers::finish(Sink& sink) {
     sink.note(fmt::format(
         "{} of round trips have no value ({}from {}), which may be an outage; if so, add it "
         "with --outages",
-        harness::span_text(total_),
+        text::span_text(total_),
         total_ == longest_ ? ""
-                           : fmt::format("the longest gap has {}, ", harness::span_text(longest_)),
-        wall_time_text(longest_from_)));
+                           : fmt::format("the longest gap has {}, ", text::span_text(longest_)),
+        input::wall_time_text(longest_from_)));
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// Finds the times at which no series of round trips has a value. Either the service or the monitor
 /// was down then, so they get a note, and do not count as outages.
@@ -27,4 +27,4 @@ private:
     WallTime longest_from_{};
 };
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

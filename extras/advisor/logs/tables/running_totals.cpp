@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 namespace {
 
 std::optional<std::uint64_t> rises_for(const std::string& name) {
@@ -111,4 +111,4 @@ void RunningTotals::finish(Sink& sink) {
                    first_line_);
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

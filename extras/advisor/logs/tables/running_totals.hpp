@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Takes the values of a column or a metric, which may be lengths or running totals of lengths.
 /// Refuses values that only grow, if their name or their even times suggest a total, unless
@@ -66,4 +66,4 @@ private:
     std::map<std::string, std::vector<Value>> series_;
 };
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
 constexpr std::string_view words_for_shares =
@@ -46,8 +46,8 @@ bool names_usual_value(std::string_view name, const std::vector<std::string>& wo
         const std::size_t at = tight.find(before);
         if (at == std::string::npos) continue;
         std::string_view number = std::string_view(tight).substr(at + before.size());
-        const auto quantile = take_decimal(number, false);
-        if (quantile && scaled(*quantile, 1'000).ns <= 500) return true;
+        const auto quantile = input::take_decimal(number, false);
+        if (quantile && input::scaled(*quantile, 1'000).ns <= 500) return true;
     }
     // "min pause" is a minimum, but in "pause (min)" and "min down", "min" means minutes.
     return has_any(words, words_for_usual) ||
@@ -61,7 +61,7 @@ bool names_share(const std::string& query, const std::vector<std::string>& words
     const std::string tight = tightened(query);
     const std::size_t percent = tight.find('%');
     const bool is_percentile =
-        percent != std::string::npos && percent > 0 && is_digit(tight[percent - 1]);
+        percent != std::string::npos && percent > 0 && input::is_digit(tight[percent - 1]);
     // "Longest pause per hour" is a length, and the downtime of a day may be a single outage.
     const bool is_per_time = measure == Measure::Pause && !has_any(words, words_for_longest) &&
                              std::ranges::adjacent_find(words, [](const auto& a, const auto& b) {
@@ -97,7 +97,7 @@ bool names_measurement(const std::string& word) {
 
 /// True for a word such as "exchange" or "api", which describes no measurement.
 bool is_other_word(const std::string& word) {
-    return word.size() > 1 && !is_digit(word.front()) && !names_measurement(word) &&
+    return word.size() > 1 && !input::is_digit(word.front()) && !names_measurement(word) &&
            !is_one_of(word, words_for_longest) &&
            !is_one_of(word,
                       "of in by per over for all sum total spent young old full major minor moving "
@@ -199,7 +199,7 @@ NameDoubt doubt_about(std::string_view name, Measure measure, bool is_asked_for)
     const bool is_service = !is_certain && query.size() < 1'000 && is_only_in_name(false);
     if (is_service && has_any(words_of_name(query), words_for_longest) && is_only_in_name(true))
         return {};
-    const std::string shown = harness::printable(name.substr(0, 100));
+    const std::string shown = text::printable(name.substr(0, 100));
     if (is_service || (is_asked_for && !is_certain))
         return {fmt::format(
             "warning: '{}' is read as lengths, but may be {}; if so, the longest event is missing",
@@ -218,4 +218,4 @@ NameDoubt doubt_about(std::string_view name, Measure measure, bool is_asked_for)
         true};
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -7,7 +7,7 @@
 
 /// An average or a share of time hides the longest stop, which decides the lease. Only the name of
 /// a column or metric shows that its values are such a statistic.
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 struct NameDoubt {
     std::string text;      ///< empty: the values are lengths
@@ -18,4 +18,4 @@ struct NameDoubt {
 /// that computes a statistic.
 NameDoubt doubt_about(std::string_view name, Measure measure, bool is_asked_for);
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
 constexpr const char* numbers_lack_unit =
@@ -34,7 +34,7 @@ Body::Body(const Layout& layout, Columns columns, Selection selection, const Rea
         if (understand_name(name).unit == 0 && understand_name(metric).unit != 0) name = metric;
         units_.push_back(unit_under(name, options, columns_.notes));
         totals_.emplace_back(
-            options, measure, name, harness::printable(column_called(header_[column], column)),
+            options, measure, name, text::printable(column_called(header_[column], column)),
             columns_.start ? RunningTotals::Rows::Timed : RunningTotals::Rows::List);
     }
     if (const auto pair = columns_.undated)
@@ -111,8 +111,8 @@ bool Body::skips(const Row& row, Sink& sink) const {
         sink.skip("repeated headers");
         return true;
     }
-    const bool sql_footer = row.fields.size() == 1 && after(*first, " in set (");
-    if (width_ == 1 || (is_digit(first->front()) && !sql_footer)) return false;
+    const bool sql_footer = row.fields.size() == 1 && input::after(*first, " in set (");
+    if (width_ == 1 || (input::is_digit(first->front()) && !sql_footer)) return false;
     if (columns_.start && is_time(columns_.start->text(row))) return false;
     std::string label = folded(*first);
     if (label.ends_with(':')) label.pop_back();
@@ -182,10 +182,10 @@ void Body::take(const Row& row, Sink& sink) {
         const auto unit_column =
             is_one_of(folded(header_[next]), "unit units einheit") ? next : columns_.unit;
         if (unit_column && !row[*unit_column].empty() && !entry.value.empty() &&
-            is_digit(entry.value.back()))
+            input::is_digit(entry.value.back()))
             entry.value += " " + folded(row[*unit_column]);
         if (padded_width_ == next && next < width_ && row[next].size() == 3 &&
-            std::ranges::all_of(row[next], is_digit) && entry.value.size() <= 3) {
+            std::ranges::all_of(row[next], input::is_digit) && entry.value.size() <= 3) {
             sink.unreadable("numbers that a separator of thousands may have split");
             continue;
         }
@@ -204,9 +204,9 @@ void Body::take_undated(const Row& row, UndatedColumns columns, Sink& sink) cons
     const auto moment = [of_day](std::string_view field,
                                  std::int64_t unit) -> std::optional<Duration> {
         if (of_day) return time_of_day(field);
-        const auto number = take_decimal(field, false);
+        const auto number = input::take_decimal(field, false);
         if (!number || !field.empty() || number->digits < 0) return std::nullopt;
-        return scaled(*number, unit);
+        return input::scaled(*number, unit);
     };
     const auto start = moment(row[columns.start], units_[0]);
     const auto end = moment(row[columns.end], units_[1]);
@@ -228,11 +228,11 @@ bool Body::read(const Entry& entry, Sink& sink) {
                                  : notation_.time_since_start(entry.start, unit, entry.line);
     if (!start.value) {
         const std::size_t column = columns_.start->column;
-        const std::string called = harness::printable(column_called(header_[column], column));
+        const std::string called = text::printable(column_called(header_[column], column));
         sink.refuse(fmt::format(
             "found '{}'; expected a time in this column, such as {}; {}. Or remove {} to read the "
             "lengths without times",
-            harness::printable(entry.start.substr(0, 60)),
+            text::printable(entry.start.substr(0, 60)),
             unit == 0 ? "2026-03-01T12:00:00Z or 1772366400 (seconds since 1970)"
                       : "12.5 (since a start, as in the first rows)",
             unit == 0 && any_length(entry.start)
@@ -266,7 +266,7 @@ bool Body::read_length(const Entry& entry, bool start_waits, Sink& sink) {
     else if (length->lacks == Length::Lacks::ClockUnit)
         sink.refuse(fmt::format(
             "'{}' is ambiguous; add --unit m for minutes:seconds, or --unit h for hours:minutes",
-            harness::printable(entry.value)));
+            text::printable(entry.value)));
     else
         totals_[entry.column].add(entry.series, length->value, sink);
     return true;
@@ -312,4 +312,4 @@ void Body::finish(Sink& sink) {
     for (Found& found : sink.all()) std::ranges::stable_sort(found.points, {}, &Point::line);
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

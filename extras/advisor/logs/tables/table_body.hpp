@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// Reads the rows below one header, in any order. It keeps only fields whose notation is still
 /// undecided.
@@ -66,4 +66,4 @@ private:
     MissingAnswers missing_;
 };
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

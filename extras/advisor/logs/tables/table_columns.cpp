@@ -13,7 +13,7 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
 /// What the name and the first fields of a column show.
@@ -81,7 +81,7 @@ Profile profile_of(const Layout& layout, std::size_t column) {
 bool may_be_date(std::string_view number) {
     return day_number_in_ms(number) || mentions_any(number, {"e+09", "e+1"}) ||
            (number.size() >= 8 && number.starts_with("20") &&
-            std::ranges::all_of(number, is_digit));
+            std::ranges::all_of(number, input::is_digit));
 }
 
 /// True if the column has times that count from any start, such as that of the process. A name
@@ -105,8 +105,8 @@ bool counts_from_start(const Layout& layout, std::size_t column, const Profile& 
     bool are_dates = true;
     for (const Row& row : layout.rows) {
         const std::string field = folded(row[column]);
-        auto length = parse_length(field, '.', ns_per_s);
-        if (!length) length = parse_length(field, ',', ns_per_s);
+        auto length = parse_length(field, '.', input::ns_per_s);
+        if (!length) length = parse_length(field, ',', input::ns_per_s);
         if (is_time(field)) return false;
         if (!length) continue;
         times.push_back(length->value);
@@ -144,7 +144,7 @@ public:
             made_.lengths = wanted.empty() ? likely_lengths() : possible_series();
         } else {
             return refusal(fmt::format("no column is called '{}'; for --column, the columns are",
-                                       harness::printable(wanted)));
+                                       text::printable(wanted)));
         }
         if (!made_.lengths.empty()) made_.unused_end = std::exchange(made_.end, {});
         if (made_.lengths.empty() && !made_.end)
@@ -155,7 +155,7 @@ public:
                 return Error{
                     fmt::format("{} has states (0 or 1), not lengths; pass the JSON of the "
                                 "range query, or a table with starts and ends",
-                                harness::printable(called(column))),
+                                text::printable(called(column))),
                     "", 0, 0};
         made_.unit = unit_column();
         add_notes(wanted.empty());
@@ -227,7 +227,8 @@ private:
                 i == asked_for_ || !counts_from_start(layout_, i, all_[i], beside_lengths))
                 continue;
             all_[i].kind = Holds::Time;
-            made_.start = {i, {}, false, all_[i].name.unit != 0 ? all_[i].name.unit : ns_per_s};
+            made_.start = {
+                i, {}, false, all_[i].name.unit != 0 ? all_[i].name.unit : input::ns_per_s};
             made_.notes.push_back(
                 called(i) + (all_[i].has_unit()
                                  ? " is read as the time since a start"
@@ -368,7 +369,7 @@ private:
     Error refusal(std::string text) const {
         const Row& header = layout_.header;
         text += header.fields.empty() ? fmt::format(" 1 to {} (without names)", all_.size())
-                                      : " " + harness::printable(joined(header.fields));
+                                      : " " + text::printable(joined(header.fields));
         if (numeric().size() > 1) text += "; --column all reads every column of lengths";
         return {std::move(text), "", 0, 0};
     }
@@ -409,4 +410,4 @@ Result<Columns> choose_columns(const Layout& layout, const std::string& wanted) 
     return ColumnChooser(layout).choose(wanted);
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// A time in a row. Its date and its time of day may have a column each.
 struct TimeColumn {
@@ -46,4 +46,4 @@ std::string column_called(std::string_view name, std::size_t column);
 /// `wanted` is the value of --column: a name, a number from 1, "all", or empty.
 Result<Columns> choose_columns(const Layout& layout, const std::string& wanted);
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

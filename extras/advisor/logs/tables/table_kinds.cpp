@@ -13,7 +13,7 @@
 #include <map>
 #include <set>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
 using Role = RowKinds::Role;
@@ -29,7 +29,7 @@ bool is_truth_value(std::string_view field) {
 }
 
 bool is_http_code(std::string_view field) {
-    return field.size() == 3 && std::ranges::all_of(field, is_digit) && field >= "200" &&
+    return field.size() == 3 && std::ranges::all_of(field, input::is_digit) && field >= "200" &&
            field < "600";
 }
 
@@ -81,7 +81,7 @@ Sense sense_of(const std::string& value) {
     if (has_word(words, "concurrent") && !has_word(words, "pause start")) return Sense::None;
     // A state is a word, "monitor_up", "200 OK" or "api is up". "Disk filled up" is none.
     const bool state = !mentions(value, " ") || has_word(words, "is back went monitor service") ||
-                       is_digit(value.front());
+                       input::is_digit(value.front());
     if (state && !has_word(words, "not") &&
         has_word(words,
                  "up ok online available operational healthy uptime passing pass passed connected "
@@ -122,7 +122,7 @@ Sense sense_under(const std::string& name, Role role, const std::string& value) 
 std::string stem_of_value(const std::string& value) {
     std::string stem = folded(value.substr(0, value.find('{')));
     if (std::ranges::any_of(stem, [](char c) { return c >= 'a' && c <= 'z'; }))
-        std::erase_if(stem, is_digit);
+        std::erase_if(stem, input::is_digit);
     return stem;
 }
 
@@ -153,14 +153,14 @@ Duration rough_length(const Layout& layout, const Columns& columns, const Row& r
         const std::string end = columns.end->text(row);
         std::string_view start_text = start;
         std::string_view end_text = end;
-        const auto from = take_wall_time(start_text);
-        const auto to = take_wall_time(end_text);
+        const auto from = input::take_wall_time(start_text);
+        const auto to = input::take_wall_time(end_text);
         return from && to ? *to - *from : Duration{};
     }
     if (columns.lengths.empty()) return {};
     const std::size_t column = columns.lengths.front();
     const std::int64_t unit = understand_name(layout.header[column]).unit;
-    const auto length = parse_length(folded(row[column]), '.', unit != 0 ? unit : ns_per_s);
+    const auto length = parse_length(folded(row[column]), '.', unit != 0 ? unit : input::ns_per_s);
     return length ? length->value : Duration{};
 }
 
@@ -337,7 +337,7 @@ std::string RowKinds::advice(const Watched& column) const {
                                       ? name + "!=" + joined(working, ",")
                                       : name + "=" + likely.text;
     return fmt::format("select rows with --where {}, or count all with --where all",
-                       harness::shell_word(harness::printable(condition)));
+                       text::shell_word(text::printable(condition)));
 }
 
 void RowKinds::check(Sink& sink) const {
@@ -355,8 +355,8 @@ void RowKinds::check(Sink& sink) const {
     sink.refuse_at(
         fmt::format("{}: {} has {}; {}",
                     shown.size() > 1 ? "the rows are of several kinds" : "the rows are not outages",
-                    harness::printable(column_called(mixed->name, mixed->column)),
-                    harness::printable(joined(shown)), advice(*mixed)),
+                    text::printable(column_called(mixed->name, mixed->column)),
+                    text::printable(joined(shown)), advice(*mixed)),
         values[shown.size() > 1 ? 1 : 0].line);
 }
 
@@ -373,4 +373,4 @@ std::string RowKinds::series_of(const Row& row) const {
     return key;
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// Notices when the rows of a table are of several kinds, such as "Up" and "Down", or the samples
 /// of two metrics. The lengths of such rows must not count together.
@@ -63,4 +63,4 @@ private:
     std::uint64_t last_line_ = 0;
 };
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

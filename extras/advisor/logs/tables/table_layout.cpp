@@ -9,7 +9,7 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
 /// One character for each field: 't' for a time, 'l' for a length, '-' for anything else.
@@ -195,4 +195,4 @@ Layout find_layout(const std::vector<NumberedLine>& lines, std::optional<char> s
     return layout;
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 struct NumberedLine {
     std::uint64_t number = 0;
@@ -36,4 +36,4 @@ Layout find_layout(const std::vector<NumberedLine>& lines, std::optional<char> s
 /// True if no field is a time or a length.
 bool is_text(const Row& row);
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -10,7 +10,7 @@
 #include <array>
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 namespace {
 
 std::int64_t unit_at_end(std::vector<std::string> words, bool in_brackets) {
@@ -40,7 +40,8 @@ std::int64_t unit_within(const std::vector<std::string>& words) {
         if (is_one_of(words[i],
                       "ns nanoseconds micros microseconds ms msec msecs millis milliseconds "
                       "sec secs seconds mins minutes hrs hours") &&
-            (i == 0 || (is_one_of(words[i + 1], "to total sum") && !is_digit(words[i - 1].back()))))
+            (i == 0 ||
+             (is_one_of(words[i + 1], "to total sum") && !input::is_digit(words[i - 1].back()))))
             return unit_of_word(words[i]);
     return 0;
 }
@@ -79,7 +80,7 @@ std::vector<std::string> words_of_name(std::string_view name) {
     }
     spaced = folded(spaced);
     std::vector<std::string> words;
-    for (std::string_view rest = spaced; !rest.empty();) words.emplace_back(take_word(rest));
+    for (std::string_view rest = spaced; !rest.empty();) words.emplace_back(input::take_word(rest));
     return words;
 }
 
@@ -108,14 +109,14 @@ std::string metric_topics(std::string_view name) {
     for (std::string_view topic : topics)
         if (std::ranges::any_of(words,
                                 [topic](const auto& word) { return is_one_of(word, topic); }))
-            found.append(take_word(topic)).append(" ");
+            found.append(input::take_word(topic)).append(" ");
     return found;
 }
 
 Name understand_name(std::string_view name) {
     const std::size_t labels = name.find('{');
     const bool has_other_unit = is_scaled(name);
-    name = trimmed(name.substr(0, labels));
+    name = input::trimmed(name.substr(0, labels));
     // In "max_over_time(gc_pause_seconds_max[1h])", the brackets hold the step, and no unit.
     if (mentions(name, "max_over_time(")) name = name.substr(0, name.find('['));
     const auto words = words_of_name(name);
@@ -170,4 +171,4 @@ bool is_state_metric(std::string_view name) {
     return is_one_of(name.substr(0, name.find('{')), "up probe_success etcd_server_has_leader");
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

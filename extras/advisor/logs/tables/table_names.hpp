@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// What the name of a column or of a metric says about its values.
 struct Name {
@@ -46,4 +46,4 @@ std::string tightened(std::string_view name);
 /// True for a metric that is 1 while a service works, and 0 during an outage. Ignores labels.
 bool is_state_metric(std::string_view name);
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 std::optional<std::size_t> Evidence::weigh(std::array<bool, 2> fits, bool same,
                                            std::string_view field, std::uint64_t line) {
@@ -18,7 +18,7 @@ std::optional<std::size_t> Evidence::weigh(std::array<bool, 2> fits, bool same,
     }
     if (!fits[0] || same) return 0;
     if (doubtful.empty()) {
-        doubtful = harness::printable(field);
+        doubtful = text::printable(field);
         doubtful_line = line;
     }
     if (!decided()) return std::nullopt;
@@ -104,4 +104,4 @@ void Notation::settle(Sink& sink) {
                        dates_.doubtful_line);
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

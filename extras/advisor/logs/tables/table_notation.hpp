@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// A choice between two ways to write a value. Fields that fit only one way decide it.
 struct Evidence {
@@ -59,4 +59,4 @@ private:
     bool ends_in_zero_ = false;  ///< a doubtful number does
 };
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

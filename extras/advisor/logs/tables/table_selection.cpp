@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 bool Selection::selects(const Row& row) const {
     return std::ranges::all_of(conditions, [&row](const Condition& one) {
@@ -37,10 +37,10 @@ Result<Selection> selection_of(const Layout& layout, const ReadOptions& options)
         if (sign == 0 || sign == std::string::npos)
             return Error{
                 fmt::format("--where: found '{}'; expected COLUMN=VALUE, COLUMN!=VALUE or all",
-                            harness::printable(text)),
+                            text::printable(text)),
                 "", 0, 0};
         const bool negated = text[sign - 1] == '!';
-        const std::string name(trimmed(text.substr(0, negated ? sign - 1 : sign)));
+        const std::string name(input::trimmed(text.substr(0, negated ? sign - 1 : sign)));
         const auto column = find_column(layout, name);
         if (!column && options.may_not_apply) {
             made.notes.push_back(
@@ -49,10 +49,10 @@ Result<Selection> selection_of(const Layout& layout, const ReadOptions& options)
         }
         if (!column)
             return Error{fmt::format("no column is called '{}'; for --where, the columns are {}",
-                                     harness::printable(name),
+                                     text::printable(name),
                                      layout.header.fields.empty()
                                          ? fmt::format("1 to {}", layout.width)
-                                         : harness::printable(joined(layout.header.fields))),
+                                         : text::printable(joined(layout.header.fields))),
                          "", 0, 0};
         // A comma separates values, unless it is a part of one.
         Selection::Condition condition{*column, {folded(text.substr(sign + 1))}, negated};
@@ -65,4 +65,4 @@ Result<Selection> selection_of(const Layout& layout, const ReadOptions& options)
     return made;
 }
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

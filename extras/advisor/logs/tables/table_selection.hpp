@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::data::table {
+namespace lockstep::logs::table {
 
 /// The rows that ReadOptions::where selects.
 struct Selection {
@@ -29,4 +29,4 @@ struct Selection {
 
 Result<Selection> selection_of(const Layout& layout, const ReadOptions& options);
 
-}  // namespace lockstep::data::table
+}  // namespace lockstep::logs::table

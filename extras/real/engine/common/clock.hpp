@@ -8,7 +8,7 @@
 
 /// Tests a real lock service (`lockstep live`): starts its servers and clients as processes of this
 /// machine, causes faults, and judges the history of the clients.
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// Nanoseconds of the monotonic clock, which all processes of this machine share.
 inline std::int64_t now_ns() {
@@ -19,4 +19,4 @@ inline void sleep_for(Duration span) {
     std::this_thread::sleep_for(std::chrono::nanoseconds(span.ns));
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

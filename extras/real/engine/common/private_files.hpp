@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <system_error>
 
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// While this exists, the files that the process creates are closed to other users. Logs and repros
 /// of real programs may hold secrets that no rule recognises.
@@ -29,4 +29,4 @@ inline std::ofstream private_file(const std::filesystem::path& path) {
     return std::ofstream(path);
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::real {
 namespace {
 
 constexpr std::size_t longest_message = 256;
@@ -165,4 +165,4 @@ StoreLog read_store_log(const std::filesystem::path& path) {
     return result;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

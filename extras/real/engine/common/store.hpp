@@ -11,7 +11,7 @@
 
 /// The store that the lock protects: one of lockstep::resource in a process of its own. It serves
 /// one request after another, and writes a line for each write into its log.
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// Creates the socket of the store. Call this before the store and its clients start.
 Result<Descriptor> listen_at(const std::filesystem::path& socket);
@@ -47,4 +47,4 @@ struct StoreLog {
 };
 StoreLog read_store_log(const std::filesystem::path& log);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -5,7 +5,7 @@
 #include "support/posix/process_tree.hpp"
 
 /// The parts of posix/ that most files of this folder use.
-namespace lockstep::live {
+namespace lockstep::real {
 
 using posix::checked;
 using posix::Child;
@@ -13,4 +13,4 @@ using posix::Descriptor;
 using posix::installed;
 using posix::Pipe;
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -15,7 +15,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::real {
 namespace {
 
 /// Waits until nobody has the other end of the pipe, and removes the folder.
@@ -62,4 +62,4 @@ WorkFolder::~WorkFolder() {
     remover_.wait();
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

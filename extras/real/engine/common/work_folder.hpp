@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// A folder for the files of a test. It is removed when this process and all processes that it has
 /// started since have ended, however they ended. A helper process sees to this. It waits for the
@@ -32,4 +32,4 @@ private:
     Child remover_;
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -17,7 +17,7 @@
 #include <system_error>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 // Exit codes that neither a library nor a sanitizer uses.
@@ -31,7 +31,7 @@ constexpr int keeper_signal = 128;
 int leave_answer(const std::function<std::string()>& body, const std::filesystem::path& file) {
     std::signal(SIGPIPE, SIG_IGN);
     const auto leave = [&](const std::string& text, int code) {
-        return (live::private_file(file) << text).flush() ? code : left_nothing;
+        return (private_file(file) << text).flush() ? code : left_nothing;
     };
     try {
         return leave(body(), left_value);
@@ -60,8 +60,7 @@ ChildRun::~ChildRun() {
     std::error_code error;
     std::filesystem::remove_all(folder_, error);
     if (error)
-        std::filesystem::rename(folder_, folder_.string() + "-" + std::to_string(live::now_ns()),
-                                error);
+        std::filesystem::rename(folder_, folder_.string() + "-" + std::to_string(now_ns()), error);
 }
 
 bool ChildRun::wait(const std::function<bool()>& stop) const {
@@ -90,13 +89,13 @@ Result<std::string> ChildRun::answer() {
     return Error{own_bug(process + " ended with " + harness::status_text(status)), {}};
 }
 
-std::string where_runs_differ(const std::string& stem, const verify::Secrets& secrets,
+std::string where_runs_differ(const std::string& stem, const Secrets& secrets,
                               const std::function<bool(const std::filesystem::path&)>& play) {
     constexpr int most_runs = 4;
     const std::filesystem::path first = stem + ".1.trace";
     const std::filesystem::path later = stem + ".2.trace";
     for (int run = 0; run < most_runs; ++run) {
-        live::private_file(run == 0 ? first : later);
+        private_file(run == 0 ? first : later);
         if (!play(run == 0 ? first : later)) return "The search was interrupted.";
         if (run == 0) continue;
         std::string difference = sandbox::first_difference(
@@ -109,4 +108,4 @@ std::string where_runs_differ(const std::string& stem, const verify::Secrets& se
         most_runs);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -10,7 +10,7 @@
 #include <functional>
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Runs an engine or a sandbox in a process of its own. All that the run has started ends with it,
 /// with this object, and with this process.
@@ -53,7 +53,7 @@ private:
 /// For a seed that has given two different runs. Repeats it with traces, STEM.1.trace and
 /// STEM.2.trace, and names their first difference and its likely source. `play` runs the seed with
 /// such a file, and returns false if it was interrupted.
-std::string where_runs_differ(const std::string& stem, const verify::Secrets& secrets,
+std::string where_runs_differ(const std::string& stem, const Secrets& secrets,
                               const std::function<bool(const std::filesystem::path&)>& play);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

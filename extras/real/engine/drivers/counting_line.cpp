@@ -1,6 +1,6 @@
 #include "extras/real/engine/drivers/counting_line.hpp"
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 std::optional<Trap> CountingLine::count(const Sent& sent) {
     constexpr Duration gap_between_messages = milliseconds(30);
@@ -47,4 +47,4 @@ void CountingLine::set(const Trap& trap) {
     caught_at_.reset();
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

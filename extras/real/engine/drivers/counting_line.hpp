@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// The part of a line that tells messages apart, counts them, and knows which one a trap catches.
 class CountingLine : public Line {
@@ -54,4 +54,4 @@ private:
     std::vector<std::uint64_t> bytes_sent_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

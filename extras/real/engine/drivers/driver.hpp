@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 struct DriverOptions {
     std::string command;
@@ -41,4 +41,4 @@ private:
 std::unique_ptr<HostedDriver> make_adapter_driver(Host& host);
 std::unique_ptr<HostedDriver> make_wrapper_driver(Host& host);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -5,7 +5,7 @@
 
 #include <optional>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 class AdapterDriver final : public HostedDriver {
@@ -53,4 +53,4 @@ std::unique_ptr<HostedDriver> make_adapter_driver(Host& host) {
     return std::make_unique<AdapterDriver>(host);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

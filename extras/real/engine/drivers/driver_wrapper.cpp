@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 class WrapperDriver final : public HostedDriver {
@@ -113,4 +113,4 @@ std::unique_ptr<HostedDriver> make_wrapper_driver(Host& host) {
     return std::make_unique<WrapperDriver>(host);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

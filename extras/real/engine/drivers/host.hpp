@@ -15,7 +15,7 @@
 
 /// Starts and leads servers and clients in the same way for both engines (live/real,
 /// live/simulated). They reach clocks, processes and sockets only through a Host.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// The test's end of a connection. Never waits, and must not outlive its host.
 class Stream {
@@ -76,4 +76,4 @@ public:
     virtual std::unique_ptr<Stream> accept() = 0;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <optional>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// A server or a client. Plans call them n1, n2, ... and client-a, client-b, ...
 struct Party {
@@ -37,4 +37,4 @@ public:
     virtual void set_links(const Party& party, bool is_cut, Duration delay) = 0;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

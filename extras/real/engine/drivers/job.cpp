@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 bool is_job(std::string_view program) {
     return std::filesystem::path(program).filename() == job_name;
@@ -25,7 +25,7 @@ int run_job(std::string_view program) {
     ::sigprocmask(SIG_BLOCK, &warnings, nullptr);
     const posix::Descriptor signals(posix::checked(::signalfd(-1, &warnings, 0), "signalfd"));
     const posix::Descriptor test =
-        live::connect_at(std::filesystem::path(program).parent_path() / job_socket);
+        connect_at(std::filesystem::path(program).parent_path() / job_socket);
     for (;;) {
         std::array<pollfd, 2> ends{{{test.get(), POLLIN, 0}, {signals.get(), POLLIN, 0}}};
         if (::poll(ends.data(), ends.size(), -1) < 0) continue;
@@ -41,4 +41,4 @@ int run_job(std::string_view program) {
     }
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

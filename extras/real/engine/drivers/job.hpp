@@ -4,7 +4,7 @@
 
 /// The job that a wrapper runs under its lock. It is this program, started through a link with a
 /// special name, so that {job} is one word for any wrapper.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 inline constexpr std::string_view job_name = "lockstep-job";
 /// The socket of the test. It is in the folder of the link.
@@ -15,4 +15,4 @@ bool is_job(std::string_view program);
 /// Answers each `check` of the test until `release` or a signal comes. Returns the exit code.
 int run_job(std::string_view program);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -9,7 +9,7 @@
 #include <new>
 #include <system_error>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 constexpr const char* admission = "this is a bug of Lockstep, and not of the tested programs: ";
@@ -53,4 +53,4 @@ std::string signal_error(const std::string& process, int signal) {
     return text + ". Another program has sent that, or a limit such as the memory was reached";
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -4,7 +4,7 @@
 
 /// Tells Lockstep's own bugs from errors of the user's programs or machine. The text of an error
 /// says which it is, so this survives the way through other processes and stored reports.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Returns the text of the error for a bug that has shown in this way.
 std::string own_bug(const std::string& what);
@@ -18,4 +18,4 @@ std::string caught_error();
 /// Returns the error for one of Lockstep's own processes that a signal has ended.
 std::string signal_error(const std::string& process, int signal);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

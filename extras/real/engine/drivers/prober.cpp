@@ -1,6 +1,6 @@
 #include "extras/real/engine/drivers/prober.hpp"
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 bool Prober::is_answered() {
     constexpr Duration ask_every = milliseconds(100);
@@ -21,4 +21,4 @@ bool Prober::is_answered() {
     return is_there && answer_.contains(probe_.before_version) && answer_.contains(probe_.ready);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -8,12 +8,12 @@
 #include <string>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Asks a server the same question until it gives the right answer. Never waits.
 class Prober {
 public:
-    Prober(Host& host, std::uint16_t port, live::Probe probe)
+    Prober(Host& host, std::uint16_t port, Probe probe)
         : host_(host), port_(port), probe_(std::move(probe)) {}
 
     /// Goes on asking.
@@ -23,11 +23,11 @@ public:
 private:
     Host& host_;
     std::uint16_t port_;
-    live::Probe probe_;
+    Probe probe_;
     std::unique_ptr<Stream> connection_;
     Time asked_at_ = INT64_MIN;
     std::string unsent_;
     std::string answer_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

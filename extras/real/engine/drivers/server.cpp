@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 constexpr Duration longest_server_start = seconds(60);
@@ -23,7 +23,7 @@ Server::Server(const Setup& setup, std::string name, std::string address, Host& 
       host_(host),
       transcript_(transcript) {}
 
-void Server::start(std::vector<live::ServerStep> steps, std::string ready_test) {
+void Server::start(std::vector<ServerStep> steps, std::string ready_test) {
     steps_ = std::move(steps);
     ready_test_ = std::move(ready_test);
     began_ = host_.now();
@@ -62,7 +62,7 @@ void Server::pump() {
         fail(fmt::format("the server ended with {}; expected that it stays in the foreground",
                          ended));
     if (ready_steps_ == steps_.size()) return;
-    const live::ServerStep& step = steps_[ready_steps_];
+    const ServerStep& step = steps_[ready_steps_];
     if (processes_.size() == ready_steps_) {
         processes_.push_back(step.launch.command.empty() ? 0
                                                          : host_.start(step.launch, Wiring::Log));
@@ -75,14 +75,14 @@ void Server::pump() {
     const Duration limit = std::max(longest_server_start, setup_.patience);
     if (!done && began_ && host_.now() > *began_ + limit.ns)
         fail(fmt::format("the server was not ready at {}:{} after {}", address_, steps_.back().port,
-                         harness::span_text(limit)));
+                         text::span_text(limit)));
 }
 
-bool Server::has_answered(const live::ServerStep& step) {
+bool Server::has_answered(const ServerStep& step) {
     if (!prober_) prober_.emplace(host_, step.port, step.probe);
     if (!prober_->is_answered()) return false;
     if (setup_.server != nullptr)
-        version_ = live::version_in(*setup_.server, step.probe, prober_->answer());
+        version_ = version_in(*setup_.server, step.probe, prober_->answer());
     prober_.reset();
     return true;
 }
@@ -99,4 +99,4 @@ bool Server::passes_users_test() {
     return false;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

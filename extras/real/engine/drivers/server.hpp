@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// One node of a service. No function waits for its start, so the clients go on meanwhile.
 class Server {
@@ -22,7 +22,7 @@ public:
 
     /// Begins to start a server that does not run. If `ready_test` is not empty, it is a command
     /// that replaces the probes.
-    void start(std::vector<live::ServerStep> steps, std::string ready_test = "");
+    void start(std::vector<ServerStep> steps, std::string ready_test = "");
     /// Lets the start that has begun take any time.
     void lift_time_limit() { began_.reset(); }
     void signal(Signal signal);
@@ -37,7 +37,7 @@ public:
 
 private:
     void read_output();
-    bool has_answered(const live::ServerStep& step);
+    bool has_answered(const ServerStep& step);
     bool passes_users_test();
     [[noreturn]] void fail(const std::string& why) const;
 
@@ -47,8 +47,8 @@ private:
     Host& host_;
     Transcript& transcript_;
     LineBuffer output_;
-    std::vector<live::ServerStep> steps_;  ///< empty while the server is killed
-    std::vector<pid_t> processes_;  ///< of the steps that have begun; zero: the step only asks
+    std::vector<ServerStep> steps_;  ///< empty while the server is killed
+    std::vector<pid_t> processes_;   ///< of the steps that have begun; zero: the step only asks
     std::size_t ready_steps_ = 0;
     bool is_paused_ = false;
     std::optional<Time> began_;
@@ -59,4 +59,4 @@ private:
     std::string version_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

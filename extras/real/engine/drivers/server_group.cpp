@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 std::string server_name(const Setup& setup, std::size_t server) {
     const Setup* own = &setup;
@@ -18,7 +18,7 @@ std::string server_name(const Setup& setup, std::size_t server) {
     }
     if (!own->name.empty())
         return own->servers() == 1 ? own->name : own->name + "-" + std::to_string(server + 1);
-    return own->servers() == 1 ? "server" : live::node_name(*own->server, server);
+    return own->servers() == 1 ? "server" : node_name(*own->server, server);
 }
 
 ServerGroup::ServerGroup(const Setup& setup, Transcript& transcript,
@@ -28,7 +28,7 @@ ServerGroup::ServerGroup(const Setup& setup, Transcript& transcript,
       next_port_(std::move(next_port)),
       place_{setup.server_program, {}, 0, !setup.name.empty()} {}
 
-void ServerGroup::add(const live::Node& node, Host& host) {
+void ServerGroup::add(const Node& node, Host& host) {
     std::filesystem::create_directories(node.folder);
     servers_.emplace_back(setup_, server_name(setup_, servers_.size()), node.host, host,
                           transcript_);
@@ -76,14 +76,13 @@ std::optional<std::size_t> ServerGroup::leader() {
 }
 
 std::optional<std::size_t> ServerGroup::announced_primary() {
-    for (std::size_t i = 0; i < live::first_sentinel; ++i)
-        leader_probes_.try_emplace(
-            i, *hosts_.at(live::first_sentinel), ports_[live::first_sentinel],
-            live::Probe{"INFO\r\n", "address=" + place_.nodes[i].address() + ","});
+    for (std::size_t i = 0; i < first_sentinel; ++i)
+        leader_probes_.try_emplace(i, *hosts_.at(first_sentinel), ports_[first_sentinel],
+                                   Probe{"INFO\r\n", "address=" + place_.nodes[i].address() + ","});
     return answered_probe();
 }
 
-bool ServerGroup::has_answered(std::size_t server, const live::Probe& probe) {
+bool ServerGroup::has_answered(std::size_t server, const Probe& probe) {
     leader_probes_.try_emplace(server, *hosts_.at(server), ports_[server], probe);
     return answered_probe().has_value();
 }
@@ -102,7 +101,7 @@ bool ServerGroup::is_due(std::size_t server) const {
     if (server == 0) return true;
     // Sentinels would replace a primary that starts late.
     if (setup_.teamwork() == Teamwork::Failover)
-        return servers_[std::min(server, live::first_sentinel) - 1].is_ready();
+        return servers_[std::min(server, first_sentinel) - 1].is_ready();
     return is_formed_ || !setup_.server->grows_by_joining || servers_[server - 1].is_ready();
 }
 
@@ -124,4 +123,4 @@ void ServerGroup::start(std::size_t server) {
                            filled(setup_.server_ready));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// "server" if it is the only one, or else "n1" or "sentinel-1". In an application, "redis" or
 /// "etcd-1".
@@ -29,7 +29,7 @@ public:
     ServerGroup(const Setup& setup, Transcript& transcript,
                 std::function<std::uint16_t()> next_port = {});
     /// Call this once for each server, before all other functions. Creates the node's folder.
-    void add(const live::Node& node, Host& host);
+    void add(const Node& node, Host& host);
 
     void start_all();
     /// Kills one server, and begins to start it without a time limit.
@@ -43,7 +43,7 @@ public:
     std::optional<std::size_t> announced_primary();
     /// Sends the probe to the server once a second, and returns true once the expected answer has
     /// come. Does not block, so call it repeatedly.
-    bool has_answered(std::size_t server, const live::Probe& probe);
+    bool has_answered(std::size_t server, const Probe& probe);
     /// Cancels the pending requests of leader(), announced_primary() and has_answered().
     void stop_asking() { leader_probes_.clear(); }
     /// See ServerPlace::primary. It counts for each later start.
@@ -52,7 +52,7 @@ public:
     std::string version() const { return servers_.empty() ? "" : servers_.front().version(); }
 
     const Server& at(std::size_t server) const { return servers_.at(server); }
-    const std::vector<live::Node>& nodes() const { return place_.nodes; }
+    const std::vector<Node>& nodes() const { return place_.nodes; }
     /// At which each server listens now.
     const std::vector<std::uint16_t>& ports() const { return ports_; }
 
@@ -65,7 +65,7 @@ private:
     const Setup& setup_;
     Transcript& transcript_;
     const std::function<std::uint16_t()> next_port_;
-    live::ServerPlace place_;
+    ServerPlace place_;
     std::vector<std::uint16_t> ports_;
     std::vector<Host*> hosts_;
     std::deque<Server> servers_;
@@ -74,4 +74,4 @@ private:
     std::map<std::size_t, Prober> leader_probes_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -4,12 +4,12 @@
 
 #include <sys/wait.h>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 std::string filled_in(std::string command, const std::map<std::string, std::string>& values) {
     for (const auto& [name, value] : values) {
         const std::string placeholder = "{" + name + "}";
-        const std::string word = harness::shell_word(value);
+        const std::string word = text::shell_word(value);
         for (std::size_t at = 0; (at = command.find(placeholder, at)) != std::string::npos; ++at) {
             if (at > 0 && command[at - 1] == '$') continue;
             command.replace(at, placeholder.size(), word);
@@ -32,4 +32,4 @@ std::string ending_text(int status) {
                                : "exit code " + std::to_string(WEXITSTATUS(status));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

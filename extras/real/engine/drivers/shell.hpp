@@ -6,7 +6,7 @@
 #include <string>
 
 /// Runs the commands that users give.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Replaces each {NAME} by its value, quoted for the shell if it has to be. Leaves ${NAME} alone.
 std::string filled_in(std::string command, const std::map<std::string, std::string>& values);
@@ -18,4 +18,4 @@ posix::Launch in_patient_shell(const std::string& command);
 /// Describes a status of waitpid: "exit code 1", "signal 9".
 std::string ending_text(int status);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -17,7 +17,7 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace lockstep::live {
+namespace lockstep::real {
 namespace {
 
 using namespace std::string_literals;
@@ -288,8 +288,8 @@ const std::vector<ServerKind>& server_kinds() {
     constexpr const char* get_zookeeper = "apt-get install zookeeper";
     constexpr const char* get_lockstepd = "script/bootstrap --serve && script/build dev lockstepd";
     constexpr const char* zookeeper_jar = "/usr/share/java/zookeeper.jar";
-    constexpr Decoder resp{verify::redis_wire};
-    constexpr Decoder http{verify::http_wire};
+    constexpr Decoder resp{redis_wire};
+    constexpr Decoder http{http_wire};
     constexpr Decoder none{};
     // clang-format off
     static const std::vector<ServerKind> all{
@@ -345,24 +345,24 @@ const std::vector<ServerKind>& server_kinds() {
          .default_ttl = "15s"},
         {.name = "postgres", .product = "PostgreSQL", .program = "postgres",
          .install = "apt-get install postgresql",
-         .port = 5432, .variables = postgres_variables, .decoder = {verify::postgres_wire},
+         .port = 5432, .variables = postgres_variables, .decoder = {postgres_wire},
          .expiry = Expiry::Connection, .slowness = {}, .steps = postgres_steps,
          .client_environment = login, .other_program = newest_postgres, .reusable_files = "data"},
         {.name = "pgbouncer", .product = "pgbouncer in transaction mode, PostgreSQL",
          .program = "postgres", .install = "apt-get install postgresql pgbouncer",
-         .port = 6432, .variables = postgres_variables, .decoder = {verify::postgres_wire},
+         .port = 6432, .variables = postgres_variables, .decoder = {postgres_wire},
          .expiry = Expiry::Connection, .slowness = {}, .steps = pgbouncer_steps,
          .client_environment = login, .other_program = newest_postgres, .reusable_files = "data"},
         {.name = "mysql", .product = "MySQL", .program = "mariadbd",
          .install = "apt-get install mariadb-server",
          .port = 3306, .variables = mysql_variables,
-         .decoder = {.make = verify::mysql_wire, .server_speaks_first = true},
+         .decoder = {.make = mysql_wire, .server_speaks_first = true},
          .expiry = Expiry::Connection, .slowness = {}, .steps = mysql_steps,
          .other_program = debians_mariadb, .reusable_files = "data",
          .product_in = mysql_product},
         {.name = "mongodb", .product = "MongoDB", .program = "mongod",
          .install = "micromamba install -c conda-forge mongodb=7",
-         .port = 27017, .variables = mongodb_variables, .decoder = {verify::mongodb_wire},
+         .port = 27017, .variables = mongodb_variables, .decoder = {mongodb_wire},
          // An index with a time to live removes documents once a minute.
          .expiry = Expiry::Lease, .slowness = seconds(60), .steps = mongodb_steps,
          .reusable_files = "data", .product_in = mongodb_product},
@@ -449,4 +449,4 @@ std::string old_leader_limit(const ServerKind& kind, const std::string& version)
     return "";
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

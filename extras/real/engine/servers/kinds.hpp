@@ -15,14 +15,14 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real {
 class Secrets;
 class Wire;
-}  // namespace lockstep::verify
+}  // namespace lockstep::real
 
 /// Describes each kind of server: its program, its settings, and how to ask whether it is ready.
 /// Nothing here starts a server.
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// What ends the lock of a client that has fallen silent.
 enum class Expiry : std::uint8_t {
@@ -87,7 +87,7 @@ struct ServerPlace {
 /// Puts the requests to a server into words.
 struct Decoder {
     /// Returns null unless a connection of its protocol may begin with these bytes.
-    std::unique_ptr<verify::Wire> (*make)(std::string_view first, verify::Secrets&) = nullptr;
+    std::unique_ptr<real::Wire> (*make)(std::string_view first, real::Secrets&) = nullptr;
     bool server_speaks_first = false;
 };
 
@@ -145,4 +145,4 @@ std::string version_in(const ServerKind& kind, const Probe& probe, const std::st
 /// replaced. Empty if it is not known to do that.
 std::string old_leader_limit(const ServerKind& kind, const std::string& version);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -14,7 +14,7 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace lockstep::live {
+namespace lockstep::real {
 namespace {
 
 constexpr const char* api_token = "lockstep";
@@ -176,4 +176,4 @@ users:
     return variables;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -7,7 +7,7 @@
 #include <vector>
 
 /// Kubernetes' API server with its etcd, on one node. There are no controllers and no pods.
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// Returns the path of kube-apiserver, and runs it to learn its version. `given` is the user's
 /// choice of a program or its folder, or empty.
@@ -16,4 +16,4 @@ std::vector<ServerStep> kubernetes_steps(const ServerPlace& place);
 /// See ServerKind::client_settings.
 std::vector<std::string> kubernetes_client_settings(const Node& entrance);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
-namespace lockstep::live {
+namespace lockstep::real {
 namespace {
 
 // The probe needs only strings, numbers and documents, and must work without libbson.
@@ -105,4 +105,4 @@ std::string mongodb_product(const std::string& reply) {
     return "MongoDB " + rest.substr(0, rest.find_first_not_of("0123456789."));
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

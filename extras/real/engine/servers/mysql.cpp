@@ -7,7 +7,7 @@
 #include <string_view>
 #include <unistd.h>
 
-namespace lockstep::live {
+namespace lockstep::real {
 namespace {
 
 /// A greeting has these bytes between the first of its size and the server's version.
@@ -96,4 +96,4 @@ std::string mysql_advice(const std::string& error) {
     return "";
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

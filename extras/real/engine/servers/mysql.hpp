@@ -8,7 +8,7 @@
 #include <vector>
 
 /// The server `mysql` is MariaDB. It has the database `test`, and accepts any user and password.
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// Debian has the server in a folder that only the PATH of root contains.
 std::optional<std::string> debians_mariadb();
@@ -19,4 +19,4 @@ std::string mysql_product(const std::string& greeting);
 /// If the error quotes a refusal that comes from managing users, returns a further line for it.
 std::string mysql_advice(const std::string& error);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -4,7 +4,7 @@
 #include "core/base/joined.hpp"
 #include "support/text/lists.hpp"
 
-namespace lockstep::live {
+namespace lockstep::real {
 namespace {
 
 std::string addresses_of(std::span<const Node> nodes, const char* scheme = "") {
@@ -64,4 +64,4 @@ std::vector<std::string> postgres_variables(std::span<const Node> nodes) {
          fmt::format("JDBC_DATABASE_URL=jdbc:postgresql://{}/postgres?user=postgres", address)});
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

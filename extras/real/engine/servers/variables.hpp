@@ -7,7 +7,7 @@
 #include <vector>
 
 /// The variables with which a user's program finds its servers. See ServerKind::variables.
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// Returns PREFIXHOST and PREFIXPORT, followed by `more`.
 std::vector<std::string> host_and_port(const char* prefix, const Node& node,
@@ -22,4 +22,4 @@ std::vector<std::string> lockstepd_variables(std::span<const Node> nodes);
 std::vector<std::string> consul_variables(std::span<const Node> nodes);
 std::vector<std::string> postgres_variables(std::span<const Node> nodes);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

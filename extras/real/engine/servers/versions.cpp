@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-namespace lockstep::live {
+namespace lockstep::real {
 
 EtcdVersion::EtcdVersion(const std::string& version) {
     int minor = 0;
@@ -39,4 +39,4 @@ std::string redis_product(const std::string& info) {
     return valkey.empty() ? "Redis " + info_value(info, "redis_version") : "Valkey " + valkey;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace lockstep::live {
+namespace lockstep::real {
 
 /// What a version of etcd does. `version` is a text such as "etcd 3.4.23". An unknown version has
 /// no known bugs.
@@ -31,4 +31,4 @@ std::string info_value(const std::string& info, const std::string& name);
 /// Returns product and version from the answer to INFO, such as "Redis 7.0.15".
 std::string redis_product(const std::string& info);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <unistd.h>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 /// What differs between two shells or two jobs of one user. A star stands for any ending. In doubt
@@ -113,4 +113,4 @@ std::vector<std::string> servers_environment(const std::string& program,
     return entries;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

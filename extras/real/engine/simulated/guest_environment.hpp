@@ -6,7 +6,7 @@
 
 /// The environment of guests. Its size moves their stacks, so it is an input of the run, even if no
 /// guest reads it. All entries are NAME=VALUE.
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Returns `base`, with the entries of `changes` added or put in place of those of the same name.
 std::vector<std::string> overlaid(std::vector<std::string> base,
@@ -20,4 +20,4 @@ std::vector<std::string> users_environment(const std::filesystem::path& folder,
 std::vector<std::string> servers_environment(const std::string& program,
                                              const std::filesystem::path& folder);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

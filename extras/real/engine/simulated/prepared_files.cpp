@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 constexpr const char* preparing_node = "server";
@@ -22,10 +22,10 @@ constexpr const char* preparing_node = "server";
 bool run_first_step(const Setup& setup, const std::filesystem::path& folder) {
     constexpr Duration longest_step = seconds(60);
     const auto world = sandbox::make_world({1, folder});
-    const live::Node node{"127.0.0.2",
-                          {},
-                          folder / preparing_node,
-                          std::filesystem::path(sandbox::guest_folder) / preparing_node};
+    const Node node{"127.0.0.2",
+                    {},
+                    folder / preparing_node,
+                    std::filesystem::path(sandbox::guest_folder) / preparing_node};
     std::filesystem::create_directories(node.folder / "tmp");
     SimulatedHost host(
         *world, {world->add_node({preparing_node, node.host}), node.host, 0,
@@ -56,7 +56,7 @@ std::filesystem::path prepared_files(const Setup& setup, const std::filesystem::
     ChildRun run(store / "run", [&] { return lockstep::packed(run_first_step(setup, folder)); });
     const Result<bool> has_succeeded = run.result<bool>();
     if (!has_succeeded) throw_if_own_bug(has_succeeded.error().message);
-    const fs::path made = folder / preparing_node / live::reusable_files(*setup.server);
+    const fs::path made = folder / preparing_node / reusable_files(*setup.server);
     if (!has_succeeded || !has_succeeded.value() || !fs::exists(made)) return {};
     fs::rename(made, done);
     return done;
@@ -77,4 +77,4 @@ void copy_prepared(const std::filesystem::path& from, const std::filesystem::pat
         give(entry.path());
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

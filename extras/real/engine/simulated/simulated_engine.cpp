@@ -18,7 +18,7 @@
 #include <sys/stat.h>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 /// The last number of the address of the prober, of the first server and of the first client.
@@ -58,7 +58,7 @@ public:
           world_(
               sandbox::make_world({simulation.seed, folder_, simulation.trace,
                                    simulation.has_equal_clocks, simulation.longest_computation})),
-          transcript_(live::private_file(simulation.log), setup.secrets(),
+          transcript_(private_file(simulation.log), setup.secrets(),
                       [this] { return world_->now(); }),
           prober_(setup.servers()) {
         std::filesystem::create_directories(folder_ / "shared");
@@ -141,7 +141,7 @@ public:
         return places_.at(server).group->at(places_[server].number).is_ready();
     }
 
-    const std::vector<live::Node>& server_nodes() const override { return nodes_; }
+    const std::vector<Node>& server_nodes() const override { return nodes_; }
     std::string name_of(sandbox::NodeId node) const override {
         return names_.contains(node) ? names_.at(node) : "";
     }
@@ -204,11 +204,11 @@ private:
     void add_server(const Setup& service, ServerGroup& group, std::size_t number) {
         const std::size_t server = nodes_.size();
         const std::string name = server_name(service, number);
-        live::Node node{address_at(first_server_place + server), ports_of(server), folder_ / name,
-                        seen_folder_of(name)};
+        Node node{address_at(first_server_place + server), ports_of(server), folder_ / name,
+                  seen_folder_of(name)};
         if (!setup_.parts.empty())
             node.ports[0] = service.server == nullptr ? port_of_users_server
-                                                      : live::usual_port(*service.server, number);
+                                                      : usual_port(*service.server, number);
         SimulatedHost::Options options{
             add_node({name, node.host}), node.host, prober_,
             users_environment(node.seen_folder,
@@ -248,7 +248,7 @@ private:
     };
     std::deque<ServerGroup> groups_;
     std::vector<Place> places_;  ///< this and the next one: for each server
-    std::vector<live::Node> nodes_;
+    std::vector<Node> nodes_;
     std::map<sandbox::NodeId, std::string> names_;
     std::map<std::size_t, GuestClient> clients_;
     bool has_new_client_ = false;
@@ -264,9 +264,9 @@ std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
     ::chmod(simulation.folder.c_str(), S_IRWXU | S_IXGRP | S_IXOTH);
     std::map<std::filesystem::path, std::filesystem::path> prepared;  // by their place in this run
     for (const Setup& service : services_of(setup))
-        if (service.server != nullptr && !live::reusable_files(*service.server).empty())
+        if (service.server != nullptr && !reusable_files(*service.server).empty())
             prepared[simulation.folder / server_name(service, 0) /
-                     live::reusable_files(*service.server)] =
+                     reusable_files(*service.server)] =
                 prepared_files(service, setup.store.empty() ? own_store : setup.store);
     auto engine = std::make_unique<SandboxEngine>(setup, simulation);
     for (const auto& [place, files] : prepared)
@@ -289,4 +289,4 @@ std::string lacks_text(const sandbox::World& world) {
     return text;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// Runs servers and clients in a sandbox, each on a node of its own. now() is that of the world,
 /// but rises by at least 1 ns with each call. A sandbox::Failure leaves it as a Refusal.
@@ -20,7 +20,7 @@ public:
     /// For faults that Engine has no words for. Do not mix its links with those of a Line.
     virtual sandbox::World& world() = 0;
     virtual sandbox::NodeId server_node(std::size_t server) const = 0;
-    virtual const std::vector<live::Node>& server_nodes() const = 0;
+    virtual const std::vector<Node>& server_nodes() const = 0;
     /// The host name of any node.
     virtual std::string name_of(sandbox::NodeId node) const = 0;
     /// The node exists from the first call on. start_client() may be called again for a client
@@ -61,4 +61,4 @@ std::string lacks_text(const sandbox::World& world);
 /// may have met a cold cache, so it must be repeated to give what all later runs of its seed give.
 bool has_filled_caches(const Setup& setup);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -6,7 +6,7 @@
 #include <csignal>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 namespace {
 
 class ChannelStream final : public Stream {
@@ -106,4 +106,4 @@ std::unique_ptr<Stream> SimulatedHost::accept() {
     return channel ? std::make_unique<ChannelStream>(world_, std::move(channel)) : nullptr;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

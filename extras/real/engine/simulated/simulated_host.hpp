@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// One node of a sandbox.
 class SimulatedHost final : public Host {
@@ -55,4 +55,4 @@ private:
     std::unique_ptr<sandbox::Listener> listener_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

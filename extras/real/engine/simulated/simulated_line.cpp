@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 SimulatedLine::SimulatedLine(sandbox::World& world, sandbox::NodeId client, std::size_t servers)
     : CountingLine(servers),
@@ -61,4 +61,4 @@ sandbox::Tap::Fate SimulatedLine::see(const Bytes& bytes) {
     return trap->loses ? Fate::Reset : Fate::Wait;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

@@ -5,7 +5,7 @@
 
 #include <cstddef>
 
-namespace lockstep::adapter {
+namespace lockstep::real {
 
 /// The line of one client in a sandbox. Server 0 is node 0, and so on. The line touches only the
 /// links that it was asked to cut. Whoever replaces its tap has to pass the bytes on to tap().
@@ -33,4 +33,4 @@ private:
     std::size_t first_cut_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real

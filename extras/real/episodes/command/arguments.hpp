@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::cli {
+namespace lockstep::real::episodes {
 
 /// The options of a command that plays many episodes. They mean the same as for `explore`.
 struct SeedsArguments {
@@ -29,4 +29,4 @@ std::chrono::milliseconds checked_time(const std::string& text);
 /// of Lockstep. After Ctrl-C, prints nothing and returns Undecided.
 ExitCode live_error(const Error& error, const char* command = "live");
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::episodes

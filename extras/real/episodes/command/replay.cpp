@@ -17,21 +17,21 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::real::episodes {
 namespace {
 
 namespace fs = std::filesystem;
-using adapter::labelled;
-using adapter::Repro;
+using real::labelled;
+using real::Repro;
 
 constexpr std::size_t replayed_lines = 12;
 
 struct OpenRepro {
     Repro& repro;
-    adapter::Workers workers = {};
+    Workers workers = {};
     /// The user's folder, if the commands run in another one.
     fs::path origin = {};
-    std::optional<live::WorkFolder> work = {};
+    std::optional<WorkFolder> work = {};
 };
 
 /// A copy of the project must test its own files. So the folder of the repro counts only if this
@@ -56,15 +56,14 @@ Result<OpenRepro> open_repro(const std::string& path, Repro& repro) {
         if (error) return Error{"live.folder: " + error.message(), path, open.repro.options_line};
     }
     if (auto wrong = repro.prepare(path)) return *std::move(wrong);
-    if (const std::string why = sandbox::why_unavailable(); !why.empty()) return error_of(why);
+    if (const std::string why = sandbox::why_unavailable(); !why.empty()) return cli::error_of(why);
     auto work = open.workers.make_folder();
     if (!work) return work.error();
     open.work.emplace(std::move(work).value());
-    const adapter::Setup& setup = repro.setup();
-    const verify::Secrets secrets = setup.secrets();
+    const Setup& setup = repro.setup();
+    const Secrets secrets = setup.secrets();
     fmt::print(
-        "Running these commands in {}\n{}{}{}",
-        harness::printable(fs::current_path(error).string()),
+        "Running these commands in {}\n{}{}{}", text::printable(fs::current_path(error).string()),
         labelled("server", secrets.hidden_in_command(setup.server_program + setup.server_command)),
         labelled("ready", secrets.hidden_in_command(setup.server_ready)), repro.words().clients);
     std::fflush(stdout);
@@ -73,15 +72,15 @@ Result<OpenRepro> open_repro(const std::string& path, Repro& repro) {
 
 /// Plays the episode. If that is not the recorded run, the programs may also have another lease by
 /// now. So it then surveys them, and plays again.
-Result<adapter::Played> play_repro(OpenRepro& open, const std::string& stem) {
+Result<Played> play_repro(OpenRepro& open, const std::string& stem) {
     Repro& repro = open.repro;
-    const Error interrupted = error_of("interrupted");
-    std::optional<adapter::Played> first;
-    if (!repro.edited && adapter::changed_files(repro.programs).empty()) {
+    const Error interrupted = cli::error_of("interrupted");
+    std::optional<Played> first;
+    if (!repro.edited && changed_files(repro.programs).empty()) {
         first = repro.play(open.workers, {stem});
         if (!first) return interrupted;
         if (first->failed() && first->result.kind == repro.kind &&
-            adapter::digest_text(first->result.digest) == repro.digest)
+            digest_text(first->result.digest) == repro.digest)
             return *first;
     }
     const Result<bool> has_changed = repro.survey(open.workers);
@@ -89,7 +88,7 @@ Result<adapter::Played> play_repro(OpenRepro& open, const std::string& stem) {
     auto played = repro.play(open.workers, {stem});
     if (!played) return interrupted;
     if (played->timed_out) return *played;
-    if (!played->has_verdict()) return error_of(played->result.error);
+    if (!played->has_verdict()) return cli::error_of(played->result.error);
     if (!has_changed.value()) {
         if (first) played->repeats = is_same_run(*first, *played);
     } else if (first) {
@@ -101,16 +100,15 @@ Result<adapter::Played> play_repro(OpenRepro& open, const std::string& stem) {
 }
 
 /// True if the run has failed, but with an excuse. Its verdict names the excuse.
-bool is_set_aside(const adapter::Played& played) {
-    return played.has_verdict() && played.result.verdict.outcome == adapter::Outcome::NotTested;
+bool is_set_aside(const Played& played) {
+    return played.has_verdict() && played.result.verdict.outcome == Outcome::NotTested;
 }
 
-ExitCode print_verdict(const Repro& repro, const adapter::Played& played,
-                       const harness::Paint& paint) {
-    using harness::Tone;
-    const adapter::EpisodeResult& result = played.result;
-    const std::string kind = harness::printable(repro.kind);
-    const std::string text = harness::printable(result.verdict.text);
+ExitCode print_verdict(const Repro& repro, const Played& played, const text::Paint& paint) {
+    using text::Tone;
+    const EpisodeResult& result = played.result;
+    const std::string kind = text::printable(repro.kind);
+    const std::string text = text::printable(result.verdict.text);
     const bool is_known = repro.expects(result.kind);
     if (played.failed() && (result.kind == repro.kind || !is_known)) {
         fmt::print("{}  {}: {}\n{}",
@@ -129,25 +127,24 @@ ExitCode print_verdict(const Repro& repro, const adapter::Played& played,
         if (count.started < count.planned) missed.push_back(count.kind);
     if (const std::string idle = repro.why_idle(result); !missed.empty() || !idle.empty()) {
         fmt::print("{}  {} did not occur, but {}\n", paint(Tone::Warn, "NO LONGER EXERCISES"), kind,
-                   missed.empty() ? harness::printable(idle)
+                   missed.empty() ? text::printable(idle)
                                   : "some faults missed their targets: " + joined(missed));
         return ExitCode::Undecided;
     }
     fmt::print("{}  {} did not occur, and every fault hit its target\n", paint(Tone::Good, "HELD"),
                kind);
-    if (result.verdict.outcome == adapter::Outcome::Passed)
+    if (result.verdict.outcome == Outcome::Passed)
         fmt::print("{}", labelled("details", result.verdict.details));
     if (is_known) fmt::print("{}", labelled("expected", result.kind + ": " + text));
-    if (result.verdict.outcome == adapter::Outcome::ServerLimit)
-        fmt::print("{}", labelled("limit", text));
+    if (result.verdict.outcome == Outcome::ServerLimit) fmt::print("{}", labelled("limit", text));
     return ExitCode::AsExpected;
 }
 
-void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result, bool repeats) {
+void print_sameness(const OpenRepro& open, const EpisodeResult& result, bool repeats) {
     const Repro& repro = open.repro;
-    const adapter::Programs now = adapter::programs_of(repro.setup(), result.inputs);
+    const Programs now = programs_of(repro.setup(), result.inputs);
     const std::vector<std::string> changes = differences(repro.programs, now);
-    const std::string digest = adapter::digest_text(result.digest);
+    const std::string digest = digest_text(result.digest);
     fmt::print("{}", labelled("programs", changes.empty() ? "the same as in the repro"
                                                           : joined(changes, "\n")));
     if (digest == repro.digest)
@@ -168,18 +165,18 @@ void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result,
 }
 
 /// True if the failure is absent from a run that is neither the recorded one nor an edited one.
-bool may_have_missed(const OpenRepro& open, const adapter::Played& played) {
+bool may_have_missed(const OpenRepro& open, const Played& played) {
     const Repro& repro = open.repro;
-    const adapter::EpisodeResult& result = played.result;
+    const EpisodeResult& result = played.result;
     if (played.failed() && (result.kind == repro.kind || !repro.expects(result.kind))) return false;
-    return !repro.edited && adapter::digest_text(result.digest) != repro.digest;
+    return !repro.edited && digest_text(result.digest) != repro.digest;
 }
 
 /// True if no file is known to have changed, so that nothing was repaired.
-bool has_same_files(const OpenRepro& open, const adapter::EpisodeResult& result) {
+bool has_same_files(const OpenRepro& open, const EpisodeResult& result) {
     const Repro& repro = open.repro;
-    if (!adapter::changed_files(repro.programs).empty()) return false;
-    const adapter::Programs now = adapter::programs_of(repro.setup(), result.inputs);
+    if (!changed_files(repro.programs).empty()) return false;
+    const Programs now = programs_of(repro.setup(), result.inputs);
     if (now.others_hash == repro.programs.others_hash) return true;
     // A run that goes another way may read more files, although none has changed.
     std::error_code unknown;
@@ -190,24 +187,23 @@ bool has_same_files(const OpenRepro& open, const adapter::EpisodeResult& result)
 
 /// Any change of a program shifts its timing, and that alone can hide a failure. So this looks for
 /// the failure in similar runs.
-ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
-                    const harness::Paint& paint) {
-    const std::string kind = harness::printable(open.repro.kind);
+ExitCode print_miss(const OpenRepro& open, const Played& first, const text::Paint& paint) {
+    const std::string kind = text::printable(open.repro.kind);
     std::string excuse;
     for (std::int64_t run = 1; run <= Repro::variants; ++run) {
         const auto [change, played] = open.repro.play_variant(open.workers, run);
         if (!played) return ExitCode::Undecided;
-        adapter::throw_if_own_bug(played->result.error);
+        throw_if_own_bug(played->result.error);
         if (excuse.empty() && is_set_aside(*played))
             excuse = fmt::format("with {}, {}", change, played->result.verdict.text);
         if (!played->failed() || played->result.kind != open.repro.kind) continue;
         fmt::print("{}  {}, but not in the run above. With {}: {}\n",
-                   paint(harness::Tone::Bad, "FAILS AGAIN"), kind, change,
-                   harness::printable(played->result.verdict.text));
+                   paint(text::Tone::Bad, "FAILS AGAIN"), kind, change,
+                   text::printable(played->result.verdict.text));
         return ExitCode::Violated;
     }
     if (!first.failed() && (is_set_aside(first) || !excuse.empty())) {
-        fmt::print("{}  {}\n", paint(harness::Tone::Warn, "INCONCLUSIVE"),
+        fmt::print("{}  {}\n", paint(text::Tone::Warn, "INCONCLUSIVE"),
                    is_set_aside(first) ? first.result.verdict.text : excuse);
         return ExitCode::Inconclusive;
     }
@@ -220,16 +216,15 @@ ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
     fmt::print(
         "{}  {} did not occur, nor in {} more runs. But no file is known to have changed, so "
         "this other run shows no repair. {}\n",
-        paint(harness::Tone::Warn, "INCONCLUSIVE"), kind, Repro::variants,
+        paint(text::Tone::Warn, "INCONCLUSIVE"), kind, Repro::variants,
         open.repro.words().after_doubt);
     return ExitCode::Inconclusive;
 }
 
 /// Says why the repro has no verdict. Changed programs are the likely reason.
-ExitCode without_verdict(const OpenRepro& open, const Result<adapter::Played>& played) {
+ExitCode without_verdict(const OpenRepro& open, const Result<Played>& played) {
     if (!harness::StopSignals::caught())
-        fmt::print("{}",
-                   labelled("programs", joined(adapter::changed_files(open.repro.programs), "\n")));
+        fmt::print("{}", labelled("programs", joined(changed_files(open.repro.programs), "\n")));
     std::fflush(stdout);
     if (!played) return live_error(played.error(), open.repro.words().tool);
     fmt::print(stderr, "{}: the run had no result in time; look for a program that never waits\n",
@@ -239,14 +234,14 @@ ExitCode without_verdict(const OpenRepro& open, const Result<adapter::Played>& p
 
 }  // namespace
 
-ExitCode replay_episode(const ReplayArguments& arguments, Repro& repro) {
+ExitCode replay_episode(const repro::command::ReplayArguments& arguments, Repro& repro) {
     if (!arguments.sets.empty() || !arguments.events.empty() || !arguments.against.empty())
-        return bad_input(
+        return cli::bad_input(
             {"--set, --events and --against are only for scenarios; to change a repro "
              "of real programs, edit a copy",
              arguments.file});
     auto opened = open_repro(arguments.file, repro);
-    if (!opened) return bad_input(opened.error());
+    if (!opened) return cli::bad_input(opened.error());
     OpenRepro& open = opened.value();
     const harness::StopSignals signals;
     const fs::path folder = open.origin / ".lockstep/live";
@@ -256,14 +251,13 @@ ExitCode replay_episode(const ReplayArguments& arguments, Repro& repro) {
         error ? "" : (folder / ("replay-" + fs::path(arguments.file).stem().string())).string();
     const auto played = play_repro(open, stem);
     if (!played || played.value().timed_out) return without_verdict(open, played);
-    const adapter::EpisodeResult& result = played.value().result;
-    fmt::print("\n{}", adapter::story_text(result.story, replayed_lines));
-    const harness::Paint paint = harness::paint_for(STDOUT_FILENO);
+    const EpisodeResult& result = played.value().result;
+    fmt::print("\n{}", story_text(result.story, replayed_lines));
+    const text::Paint paint = text::paint_for(STDOUT_FILENO);
     const ExitCode code = may_have_missed(open, played.value())
                               ? print_miss(open, played.value(), paint)
                               : print_verdict(open.repro, played.value(), paint);
-    fmt::print("{}{}", labelled("lacking", joined(result.lacks, "\n")),
-               adapter::files_text(stem, false));
+    fmt::print("{}{}", labelled("lacking", joined(result.lacks, "\n")), files_text(stem, false));
     const bool repeats = played.value().repeats != false;
     print_sameness(open, result, repeats);
     if (repeats) return code;
@@ -271,40 +265,41 @@ ExitCode replay_episode(const ReplayArguments& arguments, Repro& repro) {
     return ExitCode::Inconclusive;
 }
 
-ExitCode shrink_episode(const ShrinkArguments& arguments, const std::shared_ptr<Repro>& repro) {
+ExitCode shrink_episode(const repro::command::ShrinkArguments& arguments,
+                        const std::shared_ptr<Repro>& repro) {
     if (arguments.seed_given || !arguments.property.empty() ||
         (!arguments.sets.empty() && arguments.sets_from.file.empty()))
-        return bad_input(
+        return cli::bad_input(
             {"--seed, --property and --set are only for scenarios; to change a repro "
              "of real programs, edit a copy",
              arguments.scenario});
-    const auto budget = parse_wall_time("--for", arguments.span);
-    if (!budget) return bad_input(budget.error());
+    const auto budget = cli::parse_wall_time("--for", arguments.span);
+    if (!budget) return cli::bad_input(budget.error());
     if (!arguments.out.empty() && fs::exists(arguments.out))
-        return bad_input(
+        return cli::bad_input(
             {"--out: this file already exists; remove it, or name another", arguments.out});
     auto opened = open_repro(arguments.scenario, *repro);
-    if (!opened) return bad_input(opened.error());
+    if (!opened) return cli::bad_input(opened.error());
     OpenRepro& open = opened.value();
     const fs::path out =
         open.origin / (arguments.out.empty() ? ".lockstep/repros/" : arguments.out);
-    if (const auto error = harness::check_repro_place(out.parent_path(), out.filename()))
-        return bad_input(*error);
+    if (const auto error = repro::check_repro_place(out.parent_path(), out.filename()))
+        return cli::bad_input(*error);
     const harness::StopSignals signals;
     const auto played = play_repro(open, "");
     if (!played || played.value().timed_out) return without_verdict(open, played);
     if (!played.value().failed())
-        return bad_input({fmt::format("this repro no longer fails. {}", repro->words().after_doubt),
-                          arguments.scenario});
+        return cli::bad_input(
+            {fmt::format("this repro no longer fails. {}", repro->words().after_doubt),
+             arguments.scenario});
     const std::uint64_t seed = repro->words().seed;
-    adapter::Finding finding{
-        played.value().result.kind, {seed}, false, seed, repro, played.value()};
-    open.workers.jobs = jobs_of(0);
+    Finding finding{played.value().result.kind, {seed}, false, seed, repro, played.value()};
+    open.workers.jobs = cli::jobs_of(0);
     work_out(finding, open.workers, budget.value(),
              {out.has_parent_path() ? out.parent_path().string() : ".", out.filename().string()});
-    fmt::print("\n{}", finding_text(finding, harness::printing_for(STDOUT_FILENO, false)));
+    fmt::print("\n{}", finding_text(finding, text::printing_for(STDOUT_FILENO, false)));
     if (harness::StopSignals::caught()) return ExitCode::Undecided;
     return finding.doubt.empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::episodes

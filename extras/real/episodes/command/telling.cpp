@@ -9,10 +9,10 @@
 #include <cstdio>
 #include <sstream>
 
-namespace lockstep::cli {
+namespace lockstep::real::episodes {
 
 std::chrono::milliseconds checked_time(const std::string& text) {
-    return text.empty() ? std::chrono::milliseconds(0) : parse_wall_time("", text).value();
+    return text.empty() ? std::chrono::milliseconds(0) : cli::parse_wall_time("", text).value();
 }
 
 ExitCode live_error(const Error& error, const char* command) {
@@ -20,8 +20,8 @@ ExitCode live_error(const Error& error, const char* command) {
     std::istringstream lines(error.message);
     for (std::string line; std::getline(lines, line);)
         fmt::print(stderr, "{}: {}{}\n", command, error.file.empty() ? "" : error.file + ": ",
-                   harness::printable(line));
-    return adapter::is_own_bug(error.message) ? ExitCode::Inconclusive : ExitCode::BadInput;
+                   text::printable(line));
+    return is_own_bug(error.message) ? ExitCode::Inconclusive : ExitCode::BadInput;
 }
 
 void Teller::operator()(const std::string& text) const {
@@ -29,34 +29,34 @@ void Teller::operator()(const std::string& text) const {
     std::fflush(stdout);
 }
 
-void Teller::finding(const adapter::Finding& one, bool has_story) const {
+void Teller::finding(const Finding& one, bool has_story) const {
     (*this)("\n" + (has_story || printing.verbose ? finding_text(one, printing)
                                                   : brief_finding_text(one, printing)));
 }
 
-void work_out(adapter::Finding& finding, adapter::Workers workers,
-              std::optional<std::chrono::milliseconds> budget, const adapter::ReproPlace& place) {
-    ShrinkProgress progress;
-    harness::ShrinkOptions shrinking;
+void work_out(Finding& finding, Workers workers, std::optional<std::chrono::milliseconds> budget,
+              const ReproPlace& place) {
+    repro::command::ShrinkProgress progress;
+    repro::ShrinkOptions shrinking;
     shrinking.budget = budget.value_or(shrinking.budget);
     shrinking.stop = harness::StopSignals::caught;
-    harness::ShrinkProgress last;
-    shrinking.on_progress = [&](const harness::ShrinkProgress& now) { last = now; };
+    repro::ShrinkProgress last;
+    shrinking.on_progress = [&](const repro::ShrinkProgress& now) { last = now; };
     // The runs that explain the failure, and the replay of its repro, take time, too.
     if (budget) workers.on_wait = [&] { progress.show(last); };
-    adapter::work_out(finding, workers, budget ? &shrinking : nullptr, place);
+    real::work_out(finding, workers, budget ? &shrinking : nullptr, place);
     progress.finish();
 }
 
 Result<ReportFiles> ReportFiles::open(const std::string& json, const std::string& junit,
                                       const std::vector<std::string>& inputs) {
     ReportFiles files{{"--json", json}, {"--junit", junit}};
-    if (auto error = check_outputs({&files.json, &files.junit}, inputs)) return *error;
+    if (auto error = cli::check_outputs({&files.json, &files.junit}, inputs)) return *error;
     return files;
 }
 
 ExitCode ReportFiles::close(ExitCode code) {
-    return close_outputs({&json, &junit}) ? code : ExitCode::BadInput;
+    return cli::close_outputs({&json, &junit}) ? code : ExitCode::BadInput;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::episodes

@@ -10,28 +10,27 @@
 #include <vector>
 
 /// Tells the results of many episodes.
-namespace lockstep::cli {
+namespace lockstep::real::episodes {
 
 /// Prints to standard output, unless a report goes there.
 struct Teller {
-    harness::Printing printing;
+    text::Printing printing;
     bool is_quiet = false;
 
     void operator()(const std::string& text) const;
     /// Leaves out the story, unless `has_story` is set or the user wants all.
-    void finding(const adapter::Finding& one, bool has_story) const;
+    void finding(const Finding& one, bool has_story) const;
 };
 
 /// Shrinks the failing run and writes its repro file, while printing progress. `budget` is the time
 /// limit for shrinking; std::nullopt turns shrinking off.
-void work_out(adapter::Finding& finding, adapter::Workers workers,
-              std::optional<std::chrono::milliseconds> budget,
-              const adapter::ReproPlace& place = {".lockstep/repros"});
+void work_out(Finding& finding, Workers workers, std::optional<std::chrono::milliseconds> budget,
+              const ReproPlace& place = {".lockstep/repros"});
 
 /// The files are checked before the work begins, so that a wrong path is an error at once.
 struct ReportFiles {
-    OutputFile json;
-    OutputFile junit;
+    cli::OutputFile json;
+    cli::OutputFile junit;
 
     static Result<ReportFiles> open(const std::string& json, const std::string& junit,
                                     const std::vector<std::string>& inputs = {});
@@ -45,4 +44,4 @@ struct ReportFiles {
     ExitCode close(ExitCode code);
 };
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::episodes

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 std::string for_late_holder(Cause cause, const Setup& setup, const Blame& blame) {
@@ -175,4 +175,4 @@ std::string advice_for(const Verdict& verdict, const Setup& setup, const Situati
     return advice_for(verdict, setup, Blame{situation.has_fault(), situation.topic});
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// What the faults of a failed run were about, as far as the failure needed them.
 struct Blame {
@@ -19,4 +19,4 @@ std::string advice_for(const Verdict& verdict, const Setup& setup, const Blame& 
 /// The same for a situation, whose fault may also have missed.
 std::string advice_for(const Verdict& verdict, const Setup& setup, const Situation& situation);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -7,7 +7,7 @@
 
 /// Tests a user's lock library (`lockstep live --adapter`, `--wrapper`): leads real clients through
 /// short situations with faults, and judges what they believed.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// The options of `lockstep live` that only these tests have.
 struct Arguments {
@@ -33,4 +33,4 @@ struct Arguments {
     std::vector<std::string> more_adapters = {};
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -24,7 +24,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 Error usage_error(std::string message) {
@@ -46,17 +46,17 @@ std::optional<Error> choose_server(const Request& request, Setup& setup) {
     }
     if (!arguments.server_ready.empty() || arguments.no_lease)
         return usage_error("--server-ready and --no-lease need --server-command");
-    setup.server = live::server_kind(request.service);
+    setup.server = server_kind(request.service);
     if (setup.server == nullptr)
         return usage_error(fmt::format(
             "found {}; expected one of {}. For any other server, add --server-command COMMAND",
             request.service.empty() ? "no service" : "service '" + request.service + "'",
-            joined(live::server_names(), ", ")));
+            joined(server_names(), ", ")));
     if (arguments.durable && !setup.is_durable())
         return usage_error(
             "--durable: Lockstep starts Redis without a disk; start your own with "
             "--server-command");
-    const auto program = live::find_program(*setup.server, request.server);
+    const auto program = find_program(*setup.server, request.server);
     if (!program) return program.error();
     setup.server_program = program.value();
     setup.expiry = setup.server->expiry;
@@ -136,7 +136,7 @@ Result<std::vector<Expectation>> expectations_of(const std::vector<std::string>&
             std::vector<std::string> known;
             for (auto i = static_cast<int>(Outcome::DidNotHit);
                  i <= static_cast<int>(Outcome::ReleasedAnothers); ++i)
-                known.emplace_back(name_of(static_cast<Outcome>(i)));
+                known.emplace_back(real::name_of(static_cast<Outcome>(i)));
             return usage_error(fmt::format("--expect: found result '{}'; expected one of {}",
                                            *result, joined(known, ", ")));
         }
@@ -208,8 +208,8 @@ Result<Setup> setup_of(const Request& request) {
         request.patience != Duration{} ? request.patience : request.ttl * 3 + seconds(9) + slowness;
     if (setup.patience < setup.ttl * 2)
         return usage_error(fmt::format("--patience: found {}; expected at least two TTLs, {}",
-                                       harness::span_text(setup.patience),
-                                       harness::span_text(setup.ttl * 2)));
+                                       text::span_text(setup.patience),
+                                       text::span_text(setup.ttl * 2)));
     return setup;
 }
 
@@ -228,8 +228,8 @@ Result<std::filesystem::path> new_results_folder(const Setup& setup) {
 
 std::string command_line_of(const Request& request) {
     const Arguments& arguments = request.arguments;
-    std::string line = harness::program_word(harness::program_name()) + " live";
-    if (!request.service.empty()) line += " " + harness::shell_word(request.service);
+    std::string line = text::program_word(harness::program_name()) + " live";
+    if (!request.service.empty()) line += " " + text::shell_word(request.service);
     const auto in_ms = [](Duration span) {
         return fmt::format("{}ms", span.ns / milliseconds(1).ns);
     };
@@ -243,9 +243,9 @@ std::string command_line_of(const Request& request) {
              {"--patience", arguments.patience},
              {"--permits", arguments.permits > 1 ? std::to_string(arguments.permits) : ""},
              {"--max-idle", arguments.max_idle}})
-        if (!value.empty()) line += fmt::format(" {} {}", option, harness::shell_word(value));
+        if (!value.empty()) line += fmt::format(" {} {}", option, text::shell_word(value));
     for (const std::string& adapter : arguments.more_adapters)
-        line += " --adapter " + harness::shell_word(adapter);
+        line += " --adapter " + text::shell_word(adapter);
     return line + (arguments.no_lease ? " --no-lease" : "") +
            (arguments.read_write ? " --read-write" : "") +
            (arguments.no_renewal ? " --no-renewal" : "") + (arguments.durable ? " --durable" : "") +
@@ -296,7 +296,7 @@ Result<harness::ExitCode> test_library(const Request& request) {
     if (arguments.json != "-" && arguments.junit != "-" &&
         (report.error.empty() || !report.rows.empty()))
         fmt::print("{}",
-                   report_text(report, harness::printing_for(STDOUT_FILENO, request.is_verbose)));
+                   report_text(report, text::printing_for(STDOUT_FILENO, request.is_verbose)));
     if (auto error = write_report(arguments.json, report_json(report))) return *error;
     if (auto error = write_report(arguments.junit, report_junit(report))) return *error;
     if (!report.error.empty()) return Error{report.error, {}};
@@ -304,7 +304,7 @@ Result<harness::ExitCode> test_library(const Request& request) {
 }
 
 bool knows_server(const std::string& name) {
-    return live::server_kind(name) != nullptr;
+    return server_kind(name) != nullptr;
 }
 
 std::vector<std::string> situation_names() {
@@ -313,4 +313,4 @@ std::vector<std::string> situation_names() {
     return names;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

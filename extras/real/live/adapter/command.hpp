@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 struct Request {
     Arguments arguments;
@@ -45,4 +45,4 @@ std::optional<Error> write_report(const std::string& path, const std::string& te
 bool knows_server(const std::string& name);
 std::vector<std::string> situation_names();
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 using Trials = std::vector<FinishedTrial>;
@@ -169,4 +169,4 @@ void run_controls(const Plan& plan, const Setup& setup, Results& results) {
     Controls(plan, setup, results).run();
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

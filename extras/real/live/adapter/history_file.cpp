@@ -20,10 +20,10 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
-using history::JsonObject;
+using text::JsonObject;
 
 const char* fault_name(Fault::Kind kind) {
     switch (kind) {
@@ -223,7 +223,7 @@ Verdict check_stretches(const Trace& trace, const Setup& setup, const std::strin
     Verdict verdict;
     for (const auto& [losses, part] : stretches) {
         const history::HistoryReport report = judged_history(part, setup, stem + ".tokens");
-        if (const history::Finding& tokens = report.of(history::PropertyId::Lock2);
+        if (const history::Finding& tokens = report.of(properties::PropertyId::Lock2);
             tokens.violations > 0)
             verdict.add({Outcome::BadToken, tokens.violation.text});
         verdict.add(check_waiters_tokens(part, setup));
@@ -253,7 +253,7 @@ void draw_history(const Trace& trace, const Setup& setup, const std::string& ste
     const history::HistoryReport report = judged_history(trace, setup, stem);
     const std::string path = stem + ".jsonl";
     const auto page = history::timeline_page(
-        {{opened_history(path).get(), path}}, report, "lockstep check " + harness::shell_path(path),
+        {{opened_history(path).get(), path}}, report, "lockstep check " + text::shell_path(path),
         is_failure(verdict.outcome) ? fmt::format("{}: {}", words_of(verdict.outcome), verdict.text)
                                     : "");
     if (!page) throw Refusal(path + ": " + page.error().message);
@@ -270,10 +270,10 @@ Verdict with_history(Verdict overlaps, const Verdict& checked) {
 
 Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem) {
     const history::HistoryReport report = judged_history(trace, setup, stem);
-    for (const auto id : {history::PropertyId::Fence2, history::PropertyId::Belief1})
+    for (const auto id : {properties::PropertyId::Fence2, properties::PropertyId::Belief1})
         if (const history::Finding& finding = report.of(id); finding.violations > 0)
             return {Outcome::TwoHolders, finding.violation.text};
-    if (report.of(history::PropertyId::Lock2).violations == 0 &&
+    if (report.of(properties::PropertyId::Lock2).violations == 0 &&
         !is_failure(check_waiters_tokens(trace, setup).outcome))
         return {};
     if (trace.old_leader_back == never || setup.teamwork() != Teamwork::Failover)
@@ -284,4 +284,4 @@ Verdict check_history(const Trace& trace, const Setup& setup, const std::string&
     return {Outcome::ServerLimit, "a token fell: " + trace.old_leader_limit};
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

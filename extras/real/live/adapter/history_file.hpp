@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Returns the trace as a history for `lockstep check`. Each confirmation that counts becomes an
 /// update of a counter, computed from the version that this holder saw last.
@@ -27,4 +27,4 @@ Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& 
 /// safety. The trace only explains its finding better, or shows that the server is to blame.
 Verdict with_history(Verdict overlaps, const Verdict& checked);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 std::string details_of(const Row& row) {
@@ -24,10 +24,10 @@ const char* truth_json(std::optional<bool> truth) {
     return !truth ? "null" : *truth ? "true" : "false";
 }
 
-history::JsonObject verdict_json(const Verdict& verdict, const std::string& stem) {
-    return history::JsonObject()
-        .text("result", name_of(verdict.outcome))
-        .text("text", harness::printable(verdict.text))
+text::JsonObject verdict_json(const Verdict& verdict, const std::string& stem) {
+    return text::JsonObject()
+        .text("result", real::name_of(verdict.outcome))
+        .text("text", text::printable(verdict.text))
         .raw("survived", truth_json(verdict.survived))
         .text("timeline", stem + ".html")
         .text("history", stem + ".jsonl")
@@ -35,13 +35,13 @@ history::JsonObject verdict_json(const Verdict& verdict, const std::string& stem
 }
 
 std::string line_json(const std::string& text) {
-    return history::JsonObject().text("text", harness::printable(text)).str();
+    return text::JsonObject().text("text", text::printable(text)).str();
 }
 
-history::JsonObject row_members(const Row& row) {
+text::JsonObject row_members(const Row& row) {
     std::vector<std::string> trials;
     for (const FinishedTrial& one : row.trials) {
-        history::JsonObject trial;
+        text::JsonObject trial;
         trial.number("run", std::uint64_t{one.run});
         if (one.trial.play.target) trial.text("message", name_of(*one.trial.play.target));
         if (one.trial.play.reader) trial.text("reader", client_name(*one.trial.play.reader));
@@ -51,7 +51,7 @@ history::JsonObject row_members(const Row& row) {
         if (!one.difference.empty()) trial.text("difference", one.difference);
         trials.push_back(trial.members(verdict_json(one.verdict, one.trial.stem)).str());
     }
-    return history::JsonObject()
+    return text::JsonObject()
         .text("name", row.name)
         .text("title", row.title)
         .members(verdict_json(row.verdict, row.stem))
@@ -61,41 +61,39 @@ history::JsonObject row_members(const Row& row) {
         .number("runs_with_result", std::uint64_t{row.runs_alike})
         .raw("repeats", truth_json(row.repeats))
         .text("advice", row.advice)
-        .text("again", harness::printable(row.again))
+        .text("again", text::printable(row.again))
         .raw("trials", "[" + joined(trials, ",") + "]");
 }
 
 std::string row_json(const Row& row) {
     const auto other_json = [](const Row& other) { return row_members(other).str(); };
-    return row_members(row)
-        .raw("other_causes", history::array_of(row.other_causes, other_json))
-        .str();
+    return row_members(row).raw("other_causes", text::array_of(row.other_causes, other_json)).str();
 }
 
 }  // namespace
 
 std::string report_json(const Report& report) {
-    return history::JsonObject()
-               .text("server", harness::printable(report.server))
+    return text::JsonObject()
+               .text("server", text::printable(report.server))
                .text(report.setup.is_wrapper ? "wrapper" : "adapter",
-                     harness::printable(report.setup.shown_commands()))
+                     text::printable(report.setup.shown_commands()))
                .number("ttl_ns", report.setup.ttl.ns)
                .number("lease_ns", report.setup.lease.ns)
                .number("exit_code", static_cast<std::int64_t>(exit_code_of(report)))
                .raw("interrupted", report.interrupted ? "true" : "false")
-               .text("error", harness::printable(report.error))
-               .raw("not_tested", history::array_of(not_tested(report, false), line_json))
+               .text("error", text::printable(report.error))
+               .raw("not_tested", text::array_of(not_tested(report, false), line_json))
                .raw("simulated", report.simulated ? "true" : "false")
                .number("simulated_ns", report.simulated.value_or(Duration{}).ns)
-               .raw("lacks", history::array_of(report.lacks, line_json))
-               .raw("situations", history::array_of(report.rows, row_json))
+               .raw("lacks", text::array_of(report.lacks, line_json))
+               .raw("situations", text::array_of(report.rows, row_json))
                .str() +
            "\n";
 }
 
 std::string report_junit(const Report& report) {
-    using CaseResult = harness::JunitCase::Result;
-    harness::JunitSuite suite{report.server + ": " + report.setup.shown_commands(), {}};
+    using CaseResult = text::JunitCase::Result;
+    text::JunitSuite suite{report.server + ": " + report.setup.shown_commands(), {}};
     for (const Row& row : report.rows) {
         const Outcome outcome = row.verdict.outcome;
         const bool in_doubt = row.misses_expected || outcome == Outcome::DidNotHit;
@@ -104,7 +102,7 @@ std::string report_junit(const Report& report) {
                                   : in_doubt                   ? CaseResult::Error
                                   : outcome >= Outcome::Blocks ? CaseResult::Skipped
                                                                : CaseResult::Passed;
-        suite.cases.push_back({row.name, result, std::string(name_of(outcome)),
+        suite.cases.push_back({row.name, result, std::string(real::name_of(outcome)),
                                result_words(row) + ": " + row.verdict.text, details_of(row)});
     }
     if (report.interrupted)
@@ -113,7 +111,7 @@ std::string report_junit(const Report& report) {
     if (!report.error.empty())
         suite.cases.push_back({"all situations ran", CaseResult::Error, "error",
                                report.error.substr(0, report.error.find('\n')), report.error});
-    return harness::junit_text("lockstep live", {std::move(suite)});
+    return text::junit_text("lockstep live", {std::move(suite)});
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

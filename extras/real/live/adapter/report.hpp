@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// A failure that the user knows of.
 struct Expectation {
@@ -63,8 +63,8 @@ harness::ExitCode exit_code_of(const Report& report);
 
 /// "two-holders in 1 of 3, as expected"
 std::string result_words(const Row& row);
-std::string report_text(const Report& report, const harness::Printing& printing);
+std::string report_text(const Report& report, const text::Printing& printing);
 std::string report_json(const Report& report);
 std::string report_junit(const Report& report);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -10,10 +10,10 @@
 #include <tuple>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
-using harness::Tone;
+using text::Tone;
 using Rows = std::vector<const Row*>;
 
 /// Further causes get no explanation once the report has so many lines.
@@ -53,7 +53,7 @@ std::string results_of(const Rows& rows) {
     std::vector<std::string> parts;
     parts.reserve(by_outcome.size());
     for (const auto& [outcome, alike] : by_outcome)
-        parts.push_back(fmt::format("{} in {}", name_of(outcome), names_of(alike)));
+        parts.push_back(fmt::format("{} in {}", real::name_of(outcome), names_of(alike)));
     return joined(parts, "; ");
 }
 
@@ -95,7 +95,7 @@ Tone tone_of(const Row& row) {
 
 class ReportText {
 public:
-    ReportText(const Report& report, const harness::Printing& printing)
+    ReportText(const Report& report, const text::Printing& printing)
         : report_(report), printing_(printing), width_(report_width(printing)) {}
 
     std::string text() {
@@ -118,8 +118,8 @@ private:
 
     std::string answer() const {
         using enum harness::ExitCode;
-        const harness::Paint& paint = printing_.paint;
-        const std::string all = harness::counted(report_.rows.size(), "situation");
+        const text::Paint& paint = printing_.paint;
+        const std::string all = text::counted(report_.rows.size(), "situation");
         const harness::ExitCode code = exit_code_of(report_);
         if (const Rows failed = rows_where(report_, has_failed); !failed.empty())
             return fmt::format("{}  {} of {}", paint(Tone::Bad, "FAILED"), failed.size(), all);
@@ -140,7 +140,7 @@ private:
     void add_verdict() {
         const Setup& setup = report_.setup;
         text_ += answer() + "\n";
-        add("tested", fmt::format("{}, TTL {}{}: {}", report_.server, harness::span_text(setup.ttl),
+        add("tested", fmt::format("{}, TTL {}{}: {}", report_.server, text::span_text(setup.ttl),
                                   report_.simulated ? ", simulated" : "", setup.shown_commands()));
         if (setup.lease > setup.ttl * 3 / 2)
             add("lease", "a dead holder keeps the lock for " + rough_text(setup.lease));
@@ -191,8 +191,8 @@ private:
     }
 
     void add_each_row() {
-        using Align = harness::Table::Align;
-        harness::Table table({Align::Left, Align::Left, Align::Left});
+        using Align = text::Table::Align;
+        text::Table table({Align::Left, Align::Left, Align::Left});
         for (const Row& row : report_.rows)
             table.row({{row.name}, {result_words(row), tone_of(row)}, {row.verdict.text}});
         text_ += "\n" + table.text(printing_.paint, "  ", printing_.width);
@@ -209,12 +209,11 @@ private:
         add("expected", results_of(rows_where(report_, &Row::is_expected)));
         // What held beside a failure proves little, so the details wait until it is mended.
         if (!printing_.verbose && !rows_where(report_, has_failed).empty())
-            return add("passed",
-                       passed.empty() ? "" : harness::counted(passed.size(), "situation"));
+            return add("passed", passed.empty() ? "" : text::counted(passed.size(), "situation"));
         if (passed.empty()) return;
         add("faults", report_.faults.empty() ? "none" : joined(report_.faults, ", "));
         add("held", fmt::format("in {}: {}, and the lock went on to the next client",
-                                harness::counted(passed.size(), "situation"),
+                                text::counted(passed.size(), "situation"),
                                 report_.setup.permits > 1 ? "no holder without a permit"
                                                           : "mutual exclusion"));
         std::map<std::string, Rows> caveats;
@@ -254,7 +253,7 @@ private:
         if (const std::vector<Rows> groups = failures_by_cause(report_); !groups.empty()) {
             const Row& first = *groups.front().front();
             next = fmt::format("open the timeline. To accept a known failure: --expect {}={}\n",
-                               first.name, name_of(first.verdict.outcome));
+                               first.name, real::name_of(first.verdict.outcome));
         } else if (exit_code_of(report_) == harness::ExitCode::AsExpected) {
             next = "to mix faults at random, run with --simulate --seeds 200\n";
         }
@@ -264,7 +263,7 @@ private:
     }
 
     const Report& report_;
-    const harness::Printing& printing_;
+    const text::Printing& printing_;
     const std::size_t width_;
     std::string text_;
 };
@@ -272,7 +271,7 @@ private:
 }  // namespace
 
 std::string result_words(const Row& row) {
-    std::string words(name_of(row.verdict.outcome));
+    std::string words(real::name_of(row.verdict.outcome));
     if (row.runs > 1) words += fmt::format(" in {} of {}", row.runs_alike, row.runs);
     if (!row.difference.empty())
         words += ", but a second run differed";
@@ -284,8 +283,8 @@ std::string result_words(const Row& row) {
     return words;
 }
 
-std::string report_text(const Report& report, const harness::Printing& printing) {
+std::string report_text(const Report& report, const text::Printing& printing) {
     return ReportText(report, printing).text();
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

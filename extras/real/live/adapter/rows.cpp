@@ -10,7 +10,7 @@
 #include <tuple>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 bool is_expected(const std::vector<Expectation>& expectations, const FinishedTrial& one) {
@@ -252,4 +252,4 @@ harness::ExitCode exit_code_of(const Report& report) {
     return in_doubt ? harness::ExitCode::Inconclusive : harness::ExitCode::AsExpected;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

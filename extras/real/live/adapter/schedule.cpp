@@ -17,7 +17,7 @@
 #include <thread>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// How often a trial is run if its result may be chance.
@@ -401,7 +401,7 @@ private:
     std::deque<Slot> slots_;
     std::vector<std::size_t> cut_short_;
     std::size_t choices_done_ = 0;
-    cli::StatusLine status_;
+    text::StatusLine status_;
     std::optional<Survey> survey_;
     bool lease_is_unknown_ = false;
     bool has_worked_ = false;  ///< some trial has come to a verdict
@@ -422,7 +422,7 @@ bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup
 }
 
 Results run_plan(const Plan& plan, const Setup& setup) {
-    const auto work = live::WorkFolder::make();
+    const auto work = WorkFolder::make();
     if (work) {
         const std::filesystem::path& folder = work.value().path();
         Setup with_store = setup;
@@ -435,4 +435,4 @@ Results run_plan(const Plan& plan, const Setup& setup) {
             false,       error.file.empty() ? error.message : error.file + ": " + error.message};
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// A situation that the user has asked for.
 struct Choice {
@@ -72,4 +72,4 @@ bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup
 /// Prints the progress. Ends at the first error, or when harness::StopSignals has caught a signal.
 Results run_plan(const Plan& plan, const Setup& setup);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

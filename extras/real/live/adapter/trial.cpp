@@ -16,7 +16,7 @@
 #include <memory>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// True if the outcome may be the machine's doing, because it did not let the processes run.
@@ -100,7 +100,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
         (trial.play.situation->needs_survey || setup.servers() == 0))
         verdict.add(judge_hand_overs(trace, setup));
     Verdict overlaps = judge_holds(trace, setup);
-    const live::PrivateFiles history_and_timeline;
+    const PrivateFiles history_and_timeline;
     const Verdict checked = check_history(trace, setup, trial.stem);
     overlaps = with_history(overlaps, checked);
     if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);
@@ -171,4 +171,4 @@ TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesys
     return result;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -11,7 +11,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// One run of one situation, with a server and clients of its own.
 struct Trial {
@@ -55,4 +55,4 @@ inline auto members_of(TrialResult& one) {
                     version, survey, digest, simulated, lacks);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

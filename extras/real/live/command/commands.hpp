@@ -10,9 +10,9 @@
 #include <vector>
 
 /// The command `live`.
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 
-void add_live(CommandLine& line);
+void add_live(cli::CommandLine& line);
 
 /// `live` starts this program again, as a job or a guest. In that case, does this work and returns
 /// the exit code.
@@ -41,11 +41,11 @@ struct LiveArguments {
     bool against_model = false;
     std::string history;   ///< file; empty: in .lockstep/live
     std::string markdown;  ///< file for the table
-    adapter::Arguments library;
-    SeedsArguments exploring = {};
+    Arguments library;
+    episodes::SeedsArguments exploring = {};
     bool names_fault = false;  ///< --faults or --aim is on the command line
     bool names_seeds = false;  ///< --seeds is on the command line
 };
 ExitCode live(const LiveArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

@@ -11,10 +11,10 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 
 std::optional<Error> hand_over_live(char** argv) {
-    if (!live::clients_are_elsewhere()) return std::nullopt;
+    if (!clients_are_elsewhere()) return std::nullopt;
     std::error_code unknown;
     const auto self = std::filesystem::read_symlink("/proc/self/exe", unknown);
     const auto folder = self.parent_path();
@@ -32,4 +32,4 @@ std::optional<Error> hand_over_live(char** argv) {
         folder.string()};
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

@@ -28,7 +28,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 
 Result<std::string> live_folder() {
     const std::string folder = ".lockstep/live";
@@ -52,7 +52,7 @@ Result<std::string> new_live_history(const std::string& name) {
     }
 }
 
-ExitCode live_code(const live::Score& score) {
+ExitCode live_code(const Score& score) {
     if (score.bad_runs() > 0) return ExitCode::Violated;
     if (harness::StopSignals::caught()) return ExitCode::Undecided;
     return score.inconclusive_runs() > 0 ? ExitCode::Inconclusive : ExitCode::AsExpected;
@@ -60,60 +60,59 @@ ExitCode live_code(const live::Score& score) {
 
 namespace {
 
-using harness::seconds_text;
+using text::seconds_text;
 
-const char* past_tense(live::FaultKind fault) {
+const char* past_tense(FaultKind fault) {
     switch (fault) {
-        case live::FaultKind::None:
+        case FaultKind::None:
             break;
-        case live::FaultKind::Pause:
+        case FaultKind::Pause:
             return "paused, and went on";
-        case live::FaultKind::CrashKill:
+        case FaultKind::CrashKill:
             return "killed, and started again";
-        case live::FaultKind::Cut:
+        case FaultKind::Cut:
             return "cut off, and connected again";
-        case live::FaultKind::Delay:
+        case FaultKind::Delay:
             return "slow to reach, and normal again";
     }
     return "";
 }
 
 /// Says what is tested, such as "4 clients, lease 2 s, leader: pause for 5 s".
-std::string describe(const live::TestOptions& options) {
+std::string describe(const TestOptions& options) {
     std::string text =
         fmt::format("{} {}clients, lease {}", options.clients,
-                    options.lock.careful ? "careful " : "", harness::span_text(options.lock.ttl));
+                    options.lock.careful ? "careful " : "", text::span_text(options.lock.ttl));
     if (options.fencing) text += ", store refuses late writes";
-    if (options.fault == live::FaultKind::None) return text + ", no faults";
+    if (options.fault == FaultKind::None) return text + ", no faults";
     const std::string extra =
-        options.fault == live::FaultKind::Delay ? " of " + harness::span_text(options.extra) : "";
-    return text + fmt::format(", {}: {}{} for {}", live::name_of(options.aim),
-                              live::name_of(options.fault), extra,
-                              harness::span_text(options.fault_for));
+        options.fault == FaultKind::Delay ? " of " + text::span_text(options.extra) : "";
+    return text + fmt::format(", {}: {}{} for {}", name_of(options.aim), name_of(options.fault),
+                              extra, text::span_text(options.fault_for));
 }
 
 /// Prints what happened: the faults, the broken promises, and what the store's own log says.
-void tell(const live::TestResult& result, const std::string& page, const std::string& more_lines,
-          const harness::Paint& paint) {
+void tell(const TestResult& result, const std::string& page, const std::string& more_lines,
+          const text::Paint& paint) {
     const std::int64_t began = result.report.first_time;
-    const auto tone = result.culprit != live::Culprit::Nobody ? harness::Tone::Bad
-                      : !result.inconclusive.empty()          ? harness::Tone::Warn
-                                                              : harness::Tone::Good;
-    fmt::print("{}\n", paint(tone, live::headline(result)));
-    if (result.culprit == live::Culprit::Service && !result.known_bug.empty())
+    const auto tone = result.culprit != Culprit::Nobody ? text::Tone::Bad
+                      : !result.inconclusive.empty()    ? text::Tone::Warn
+                                                        : text::Tone::Good;
+    fmt::print("{}\n", paint(tone, headline(result)));
+    if (result.culprit == Culprit::Service && !result.known_bug.empty())
         fmt::print("{}\n", result.known_bug);
     if (result.longest_idle > result.options.lock.ttl + seconds(2))
         fmt::print("No client wrote for {}, although no fault was active.\n",
-                   harness::span_text(result.longest_idle));
+                   text::span_text(result.longest_idle));
     if (!result.server_error.empty())
-        fmt::print("The last error from a server: {}\n", harness::printable(result.server_error));
-    if (!result.faults.empty() || result.culprit != live::Culprit::Nobody) fmt::print("\n");
+        fmt::print("The last error from a server: {}\n", text::printable(result.server_error));
+    if (!result.faults.empty() || result.culprit != Culprit::Nobody) fmt::print("\n");
     // LIN-1 breaks with most other promises, and its explanation is long. So it is printed only if
     // nothing else broke. `lockstep check` always prints it.
     const bool only_one = std::ranges::count(result.report.findings, history::State::Violated,
                                              &history::Finding::state) == 1;
     std::vector<std::pair<std::int64_t, std::string>> events;
-    for (const live::InjectedFault& fault : result.faults)
+    for (const InjectedFault& fault : result.faults)
         events.emplace_back(fault.from,
                             fmt::format("{} was {} at {}", fault.process, past_tense(result.fault),
                                         seconds_text(fault.to - began)));
@@ -127,11 +126,11 @@ void tell(const live::TestResult& result, const std::string& page, const std::st
                      [](const auto& x, const auto& y) { return x.first < y.first; });
     for (const auto& [time, text] : events)
         fmt::print("  {:>8}  {}\n", seconds_text(time - began), text);
-    const live::StoreLog& store = result.store;
+    const StoreLog& store = result.store;
     const std::string lost = store.lost == 0 ? "none" : std::to_string(store.lost);
     fmt::print(
         "\n  {} writes; {} overwrote an update that the client had not seen{}{}\n",
-        harness::grouped(store.writes), lost,
+        text::grouped(store.writes), lost,
         store.lost_at ? fmt::format(" (the first at {})", seconds_text(*store.lost_at - began))
                       : "",
         store.refused > 0 ? fmt::format("; {} late writes were refused", store.refused) : "");
@@ -145,13 +144,13 @@ void tell(const live::TestResult& result, const std::string& page, const std::st
     fmt::print("\n");
 }
 
-Result<adapter::OwnTarget> find_target(const LiveArguments& arguments) {
+Result<OwnTarget> find_target(const LiveArguments& arguments) {
     const auto known = own_service(arguments.service);
     if (!known) return known.error();
     const live::Service* const service = known.value();
-    adapter::OwnTarget target{service, {}, {}};
+    OwnTarget target{service, {}, {}};
     if (!arguments.endpoints.empty()) {
-        live::Access& access = target.access;
+        Access& access = target.access;
         access.endpoints = arguments.endpoints;
         for (std::string& endpoint : access.endpoints) {
             if (endpoint.ends_with('/')) endpoint.pop_back();
@@ -161,19 +160,19 @@ Result<adapter::OwnTarget> find_target(const LiveArguments& arguments) {
         const bool tls = !arguments.authority.empty() || !arguments.certificate.empty() ||
                          !arguments.key.empty();
         if (tls && arguments.service != "etcd" && arguments.service != "lockstepd")
-            return error_of(
+            return cli::error_of(
                 "--cacert, --cert and --key are only for etcd and lockstepd. For other services, "
                 "use "
                 "a tunnel such as stunnel");
         if (access.endpoints.size() > 1 && arguments.service == "redis")
-            return error_of("--endpoints: found several; expected one for redis");
+            return cli::error_of("--endpoints: found several; expected one for redis");
         if (!arguments.prefix.empty()) access.prefix = arguments.prefix;
         access.user = arguments.user;
         access.authority = arguments.authority;
         access.certificate = arguments.certificate;
         access.key = arguments.key;
         if (arguments.password_file.empty()) return target;
-        const auto text = read_file("--password-file", arguments.password_file);
+        const auto text = cli::read_file("--password-file", arguments.password_file);
         if (!text) return text.error();
         access.password = text.value().substr(0, text.value().find('\n'));
         return target;
@@ -182,23 +181,23 @@ Result<adapter::OwnTarget> find_target(const LiveArguments& arguments) {
                              ? installed(service->servers->program)
                              : std::optional(std::filesystem::absolute(arguments.server).string());
     if (!program)
-        return error_of(fmt::format("{} is not installed. Type: {}", service->servers->program,
-                                    service->servers->install));
+        return cli::error_of(fmt::format("{} is not installed. Type: {}", service->servers->program,
+                                         service->servers->install));
     if (::access(program->c_str(), R_OK) != 0)
-        return error_of(fmt::format("--server: cannot run {}: {}", *program, std::strerror(errno)));
+        return cli::error_of(
+            fmt::format("--server: cannot run {}: {}", *program, std::strerror(errno)));
     target.program = *program;
     return target;
 }
 
 /// Says what the test will write into a service that runs already, and notes its version. Returns
 /// an error if that could do harm.
-std::optional<Error> announce(const LiveArguments& arguments, adapter::OwnTarget& target,
-                              const live::TestOptions& options) {
-    const bool harmless =
-        options.fault == live::FaultKind::None ||
-        (options.fault == live::FaultKind::Pause && live::hits_client(options.aim));
+std::optional<Error> announce(const LiveArguments& arguments, OwnTarget& target,
+                              const TestOptions& options) {
+    const bool harmless = options.fault == FaultKind::None ||
+                          (options.fault == FaultKind::Pause && hits_client(options.aim));
     if (!harmless)
-        return error_of(
+        return cli::error_of(
             "--endpoints allows only pauses of the test's own clients; use --faults pause --aim "
             "holder, --faults pause --aim client, or --faults none");
     const auto remote = target.service->reach(target.access);
@@ -211,9 +210,10 @@ std::optional<Error> announce(const LiveArguments& arguments, adapter::OwnTarget
                target.access.prefix);
     const bool taken = remote->is_prefix_taken();
     if (taken && !remote->problem().empty())
-        return error_of("cannot find out whether these names are in use: " + remote->problem());
+        return cli::error_of("cannot find out whether these names are in use: " +
+                             remote->problem());
     if (taken)
-        return error_of(
+        return cli::error_of(
             fmt::format("the service already has names that begin with {}. Choose "
                         "another --prefix, or wait until the leases of an earlier test "
                         "have expired",
@@ -221,16 +221,16 @@ std::optional<Error> announce(const LiveArguments& arguments, adapter::OwnTarget
     if (arguments.yes) return std::nullopt;
     const auto entries = remote->entries();
     if (entries == 0) return std::nullopt;
-    return error_of((entries ? fmt::format("this service is not empty (entries: {})",
-                                           harness::grouped(*entries))
-                             : std::string("this service does not say whether it is empty")) +
-                    ". If it is the right one, add --yes");
+    return cli::error_of(
+        (entries ? fmt::format("this service is not empty (entries: {})", text::grouped(*entries))
+                 : std::string("this service does not say whether it is empty")) +
+        ". If it is the right one, add --yes");
 }
 
 /// Prints how often each promise broke, in the tests and in the simulation.
-void print_models(const live::Score& real, const std::string& version, const LiveModel& model) {
-    harness::Table table({harness::Table::Align::Left, harness::Table::Align::Left,
-                          harness::Table::Align::Left, harness::Table::Align::Left});
+void print_models(const Score& real, const std::string& version, const LiveModel& model) {
+    text::Table table({text::Table::Align::Left, text::Table::Align::Left, text::Table::Align::Left,
+                       text::Table::Align::Left});
     table.row({{""}, {""}, {version}, {"its model"}});
     auto broken = real.broken();
     broken.insert(model.score.broken().begin(), model.score.broken().end());
@@ -239,14 +239,14 @@ void print_models(const live::Score& real, const std::string& version, const Liv
                    {std::string(properties::describe(id).name)},
                    {fmt::format("violated in {} of {}", real.times(id), real.runs())},
                    {fmt::format("in {} of {}", model.score.times(id), model.score.runs())}});
-    const auto held = [](const live::Score& score) {
+    const auto held = [](const Score& score) {
         return fmt::format("in {} of {}",
                            score.runs() - score.bad_runs() - score.inconclusive_runs(),
                            score.runs());
     };
     table.row({{"all held"}, {""}, {held(real)}, {held(model.score)}});
     fmt::print("{}\nThe model: lockstep run {}\n", table.text({}, ""),
-               harness::shell_path(model.scenario));
+               text::shell_path(model.scenario));
 }
 
 /// Returns where to write the history of a run.
@@ -263,33 +263,33 @@ std::optional<Error> check_histories(const LiveArguments& arguments) {
     if (arguments.history.empty()) return std::nullopt;
     for (std::uint64_t run = 1; run <= arguments.runs.value_or(1); ++run) {
         std::filesystem::path file = history_of(arguments, run).value();
-        if (auto error = OutputFile("--history", file, "live history").check()) return error;
+        if (auto error = cli::OutputFile("--history", file, "live history").check()) return error;
         if (!posix::has_content(file.replace_extension("html"))) continue;
-        if (auto error = OutputFile("--history", file, "--html").check()) return error;
+        if (auto error = cli::OutputFile("--history", file, "--html").check()) return error;
     }
     return std::nullopt;
 }
 
-ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& options) {
-    if (const auto error = check_histories(arguments)) return live_error(*error);
+ExitCode test_one(const LiveArguments& arguments, const TestOptions& options) {
+    if (const auto error = check_histories(arguments)) return episodes::live_error(*error);
     auto found = find_target(arguments);
-    if (!found) return live_error(found.error());
-    adapter::OwnTarget& target = found.value();
+    if (!found) return episodes::live_error(found.error());
+    OwnTarget& target = found.value();
     if (!target.access.endpoints.empty())
-        if (auto error = announce(arguments, target, options)) return live_error(*error);
-    const auto paint = harness::paint_for(STDOUT_FILENO);
-    live::Score score;
-    live::TestResult last;
+        if (auto error = announce(arguments, target, options)) return episodes::live_error(*error);
+    const auto paint = text::paint_for(STDOUT_FILENO);
+    Score score;
+    TestResult last;
     const std::uint64_t runs = arguments.runs.value_or(1);
     for (std::uint64_t run = 1; run <= runs && !harness::StopSignals::caught(); ++run) {
         const auto file = history_of(arguments, run);
-        if (!file) return live_error(file.error());
+        if (!file) return episodes::live_error(file.error());
         fmt::print(stderr, "live: testing {} for {}\n", target.service->name,
-                   harness::span_text(options.run_for));
+                   text::span_text(options.run_for));
         const auto result = run_own_test(arguments, target, options, run, file.value());
         if (!result) {
             if (score.runs() > 0) fmt::print("{}", score.text());
-            return live_error(result.error());
+            return episodes::live_error(result.error());
         }
         last = result.value();
         if (run == 1)
@@ -299,64 +299,65 @@ ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& optio
                                               : "on this machine",
                        describe(last.options));
         if (runs > 1) fmt::print("run {}: ", run);
-        tell(last, live::write_timeline(last.history, last.report), sandbox_lines(arguments, last),
+        tell(last, write_timeline(last.history, last.report), sandbox_lines(arguments, last),
              paint);
         score.add(last);
     }
     if (runs > 1) fmt::print("{}", score.text());
     if (arguments.against_model && score.runs() > 0) {
         const auto model = run_live_model(target.service->name, last.options, last);
-        if (!model) return live_error(model.error());
+        if (!model) return episodes::live_error(model.error());
         print_models(score, last.version, model.value());
     }
     return live_code(score);
 }
 
 ExitCode test_library(const LiveArguments& arguments) {
-    const OutputFile json("--json", arguments.library.json);
-    const OutputFile junit("--junit", arguments.library.junit);
-    if (const auto error = check_outputs({&json, &junit})) return live_error(*error);
+    const cli::OutputFile json("--json", arguments.library.json);
+    const cli::OutputFile junit("--junit", arguments.library.junit);
+    if (const auto error = cli::check_outputs({&json, &junit})) return episodes::live_error(*error);
     const harness::StopSignals signals;
-    const auto code = adapter::test_library(
+    const auto code = live::test_library(
         {arguments.library, arguments.service, arguments.server, live_span(arguments.ttl),
          arguments.library.patience.empty() ? Duration{} : live_span(arguments.library.patience),
          arguments.runs.value_or(1),
          arguments.library.max_idle.empty() ? std::nullopt
                                             : std::optional(live_span(arguments.library.max_idle)),
          arguments.exploring.verbose});
-    return code ? code.value() : live_error(code.error());
+    return code ? code.value() : episodes::live_error(code.error());
 }
 
 }  // namespace
 
 ExitCode live(const LiveArguments& arguments) {
     if (draws_episodes(arguments)) return live_seeds(arguments);
-    if (adapter::is_about_library(arguments.library)) return test_library(arguments);
+    if (is_about_library(arguments.library)) return test_library(arguments);
     // A settings file may name these reports for all commands.
     if (!arguments.library.json.empty() || !arguments.library.junit.empty())
         fmt::print(stderr,
                    "live: --json and --junit write nothing without --adapter or --wrapper\n");
-    const live::TestOptions options = test_options_of(arguments);
+    const TestOptions options = test_options_of(arguments);
     const bool elsewhere = !arguments.endpoints.empty();
     const bool all = arguments.service.empty();
     if (all && (elsewhere || !arguments.server.empty() || !arguments.history.empty()))
-        return live_error(error_of(
+        return episodes::live_error(cli::error_of(
             "--endpoints, --server and --history need a service, as in: lockstep live etcd"));
     if (!all && !arguments.markdown.empty())
-        return live_error(error_of("--markdown is for the table; leave out the service"));
+        return episodes::live_error(
+            cli::error_of("--markdown is for the table; leave out the service"));
     if (arguments.history.ends_with(".html"))
-        return live_error(
-            error_of("--history: found an .html file; expected .jsonl. The timeline "
-                     "gets the same name with .html"));
+        return episodes::live_error(
+            cli::error_of("--history: found an .html file; expected .jsonl. The timeline "
+                          "gets the same name with .html"));
     if (arguments.against_model &&
-        (options.aim == live::Aim::Server || options.workload == live::Workload::Cron))
-        return live_error(error_of(
+        (options.aim == Aim::Server || options.workload == Workload::Cron))
+        return episodes::live_error(cli::error_of(
             "--against-model cannot simulate --aim server and --workload cron; leave one out"));
     if (const std::string why = arguments.library.simulate ? sandbox::why_unavailable() : "";
         !why.empty())
-        return live_error(error_of("--simulate: " + why));
+        return episodes::live_error(cli::error_of("--simulate: " + why));
     const harness::StopSignals signals;
     return all ? live_table(arguments, options) : test_one(arguments, options);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

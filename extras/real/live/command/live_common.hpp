@@ -6,7 +6,7 @@
 #include <string>
 
 /// What the parts of `lockstep live` share.
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 
 using posix::installed;
 
@@ -15,17 +15,17 @@ Result<std::string> live_folder();
 /// Creates a new file in that folder: NAME-1.jsonl, NAME-2.jsonl and so on. Returns its path.
 Result<std::string> new_live_history(const std::string& name);
 /// Violated if a run went wrong. Undecided after Ctrl-C. Inconclusive if a run showed nothing.
-ExitCode live_code(const live::Score& score);
+ExitCode live_code(const Score& score);
 
 /// Tests all installed services under all faults, and prints a table.
-ExitCode live_table(const LiveArguments& arguments, live::TestOptions options);
+ExitCode live_table(const LiveArguments& arguments, TestOptions options);
 
 /// The same test with a simulated service. `real` gives its version and the length of the work.
 struct LiveModel {
-    live::Score score;
+    Score score;
     std::string scenario;  ///< file
 };
-Result<LiveModel> run_live_model(const std::string& service, const live::TestOptions& options,
-                                 const live::TestResult& real);
+Result<LiveModel> run_live_model(const std::string& service, const TestOptions& options,
+                                 const TestResult& real);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

@@ -17,22 +17,22 @@
 #include <fstream>
 #include <string>
 
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 namespace {
 
 constexpr std::uint64_t seeds = 100;
 
 std::string span(Duration value) {
-    return history::quoted(scenario::text_of(value));
+    return text::quoted(scenario::text_of(value));
 }
 std::string range(Duration low, Duration high) {
-    return history::quoted(scenario::text_of(scenario::DurationRange{low, high}));
+    return text::quoted(scenario::text_of(scenario::DurationRange{low, high}));
 }
 
 /// Returns what the model needs to be like the real service with the libraries of live::.
-std::string settings_of(const std::string& service, const live::TestOptions& options,
+std::string settings_of(const std::string& service, const TestOptions& options,
                         const std::string& version) {
-    if (const live::EtcdVersion etcd(version); service == "etcd")
+    if (const EtcdVersion etcd(version); service == "etcd")
         return fmt::format("checks_own_key = \"{}\"\nold_leader_revokes = \"{}\"\n",
                            options.lock.careful || etcd.checks_own_key, etcd.old_leader_revokes);
     // Real clients notice at once that a server is gone, because the connection breaks.
@@ -43,38 +43,36 @@ std::string settings_of(const std::string& service, const live::TestOptions& opt
 }
 
 /// For all aims except Aim::Server, which the command refuses.
-std::string aim_of(const std::string& service, live::Aim aim) {
-    if (aim == live::Aim::Client) return "any-client";
-    return service == "redis" && aim == live::Aim::Leader ? "n1" : live::name_of(aim);
+std::string aim_of(const std::string& service, Aim aim) {
+    if (aim == Aim::Client) return "any-client";
+    return service == "redis" && aim == Aim::Leader ? "n1" : name_of(aim);
 }
 
 /// Returns the test as a scenario.
-std::string scenario_of(const std::string& service, const live::TestOptions& options,
-                        const live::TestResult& real) {
+std::string scenario_of(const std::string& service, const TestOptions& options,
+                        const TestResult& real) {
     const Duration ttl = options.lock.ttl;
     const bool redis = service.starts_with("redis");
     const bool ours = service == "lockstepd";
-    const bool election = options.workload == live::Workload::Election;
+    const bool election = options.workload == Workload::Election;
     std::string faults;
     Duration end = options.run_for;
-    for (Duration at = live::time_between_faults;
-         options.fault != live::FaultKind::None && at < options.run_for;
-         at = end + live::time_between_faults) {
+    for (Duration at = time_between_faults;
+         options.fault != FaultKind::None && at < options.run_for; at = end + time_between_faults) {
         end = at + options.fault_for;
         // As in the real test, this pause comes between the holder's check and its write.
-        const bool before_write = options.fault == live::FaultKind::Pause && options.lock.careful &&
-                                  live::hits_client(options.aim) &&
-                                  (options.aim == live::Aim::Holder ||
-                                   end + live::time_between_faults >= options.run_for);
+        const bool before_write =
+            options.fault == FaultKind::Pause && options.lock.careful && hits_client(options.aim) &&
+            (options.aim == Aim::Holder || end + time_between_faults >= options.run_for);
         faults += fmt::format("[[fault]]\nkind = \"{}\"\naim = \"{}\"\nat = {}\nfor = {}\n",
-                              live::name_of(options.fault),
+                              name_of(options.fault),
                               before_write ? "trigger" : aim_of(service, options.aim), span(at),
                               span(options.fault_for));
         if (before_write) faults += "when = { point = \"before-write\" }\n";
-        if (options.fault == live::FaultKind::Delay)
+        if (options.fault == FaultKind::Delay)
             faults += fmt::format("extra = {}\n", span(options.extra));
         // Clients reach the store without the network that the faults disturb.
-        if (live::needs_networks(options.fault) && live::hits_client(options.aim))
+        if (needs_networks(options.fault) && hits_client(options.aim))
             faults += "peers = [\"servers\"]\n";
     }
     std::string text =
@@ -84,17 +82,15 @@ std::string scenario_of(const std::string& service, const live::TestOptions& opt
                         options.clients);
     text += fmt::format("[lease]\nttl = {}\n", span(ttl));
     text += fmt::format("[workload]\nkind = \"{}\"\nthink = \"5ms..20ms\"\nmistake = \"{}\"\n",
-                        live::name_of(options.workload),
-                        options.lock.careful ? "none" : "never-checks");
+                        name_of(options.workload), options.lock.careful ? "none" : "never-checks");
     // As in the real test, the work outlasts the fault. A pause or kill of the holder needs no
     // help.
-    const bool long_work = std::ranges::any_of(real.faults, &live::InjectedFault::hit_holder) &&
-                           (!live::hits_client(options.aim) || live::needs_networks(options.fault));
-    text += election
-                ? fmt::format("period = {}\nhold = {}\n", span(ttl / 10), range(ttl, ttl * 3))
-                : fmt::format("hold = {}\n",
-                              long_work ? span(live::time_between_faults + options.fault_for + ttl)
-                                        : range(milliseconds(5), ttl / 4));
+    const bool long_work = std::ranges::any_of(real.faults, &InjectedFault::hit_holder) &&
+                           (!hits_client(options.aim) || needs_networks(options.fault));
+    text += election ? fmt::format("period = {}\nhold = {}\n", span(ttl / 10), range(ttl, ttl * 3))
+                     : fmt::format("hold = {}\n",
+                                   long_work ? span(time_between_faults + options.fault_for + ttl)
+                                             : range(milliseconds(5), ttl / 4));
     // These clients try once, and come back later.
     if (redis) text += "wait_max = \"1ms\"\n";
     text += fmt::format("[resource]\n{}\n", !options.fencing ? "fencing = \"none\""
@@ -124,13 +120,13 @@ Result<history::HistoryReport> judge(const scenario::Scenario& scenario, std::ui
 
 }  // namespace
 
-Result<LiveModel> run_live_model(const std::string& service, const live::TestOptions& options,
-                                 const live::TestResult& real) {
+Result<LiveModel> run_live_model(const std::string& service, const TestOptions& options,
+                                 const TestResult& real) {
     LiveModel model;
     const auto folder = live_folder();
     if (!folder) return folder.error();
     model.scenario = fmt::format("{}/{}-{}-{}-model.toml", folder.value(), service,
-                                 live::name_of(options.fault), live::name_of(options.aim));
+                                 name_of(options.fault), name_of(options.aim));
     if (!(std::ofstream(model.scenario) << scenario_of(service, options, real)).flush())
         return Error{std::strerror(errno), model.scenario};
     const auto scenario = harness::load_scenario(model.scenario, {});
@@ -143,4 +139,4 @@ Result<LiveModel> run_live_model(const std::string& service, const live::TestOpt
     return model;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

@@ -14,49 +14,47 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 namespace {
 
 /// Returns the value with this name. The parser has checked that there is one.
 template <class Value, std::size_t count>
 Value named(const std::string& name, const std::array<Value, count>& values) {
     return *std::find_if(values.begin(), values.end(),
-                         [&](Value value) { return live::name_of(value) == name; });
+                         [&](Value value) { return name_of(value) == name; });
 }
 
-constexpr std::array fault_kinds{live::FaultKind::None, live::FaultKind::Pause,
-                                 live::FaultKind::CrashKill, live::FaultKind::Cut,
-                                 live::FaultKind::Delay};
-constexpr std::array aims{live::Aim::Leader, live::Aim::Server, live::Aim::Holder,
-                          live::Aim::Client};
-constexpr std::array workloads{live::Workload::Counter, live::Workload::Election,
-                               live::Workload::Cron};
+constexpr std::array fault_kinds{FaultKind::None, FaultKind::Pause, FaultKind::CrashKill,
+                                 FaultKind::Cut, FaultKind::Delay};
+constexpr std::array aims{Aim::Leader, Aim::Server, Aim::Holder, Aim::Client};
+constexpr std::array workloads{Workload::Counter, Workload::Election, Workload::Cron};
 
 }  // namespace
 
 Duration live_span(const std::string& text) {
-    return milliseconds(parse_wall_time("", text).value().count());  // the parser has checked it
+    return milliseconds(
+        cli::parse_wall_time("", text).value().count());  // the parser has checked it
 }
 
-Result<const live::Service*> own_service(const std::string& name) {
-    const live::Service* const service = live::service_named(name);
-    if (service == nullptr && adapter::knows_server(name))
-        return error_of(fmt::format(
+Result<const Service*> own_service(const std::string& name) {
+    const Service* const service = service_named(name);
+    if (service == nullptr && knows_server(name))
+        return cli::error_of(fmt::format(
             "Lockstep has no client of its own for {}; add --adapter COMMAND or --wrapper COMMAND",
             name));
     if (service == nullptr)
-        return error_of(
+        return cli::error_of(
             fmt::format("found {}; expected etcd, redis, redis-failover or zookeeper, or lockstepd",
                         name.empty() ? "no service" : "service '" + name + "'"));
     if (service->reach == nullptr)
-        return error_of(fmt::format(
+        return cli::error_of(fmt::format(
             "this program was built without a client for {}. Install {} and build it again",
             service->name, service->library));
     return service;
 }
 
-live::TestOptions test_options_of(const LiveArguments& arguments) {
-    live::TestOptions options;
+TestOptions test_options_of(const LiveArguments& arguments) {
+    TestOptions options;
     options.fault = named(arguments.faults, fault_kinds);
     const bool elsewhere = !arguments.endpoints.empty();
     options.aim = named(!arguments.aim.empty() ? arguments.aim
@@ -65,7 +63,7 @@ live::TestOptions test_options_of(const LiveArguments& arguments) {
                         aims);
     if (!arguments.fault_for.empty()) options.fault_for = live_span(arguments.fault_for);
     if (!arguments.extra.empty()) options.extra = live_span(arguments.extra);
-    const bool calm = options.fault == live::FaultKind::None;
+    const bool calm = options.fault == FaultKind::None;
     options.run_for = live_span(!arguments.run_for.empty()  ? arguments.run_for
                                 : arguments.service.empty() ? table_run_for
                                 : calm                      ? "20s"
@@ -79,19 +77,18 @@ live::TestOptions test_options_of(const LiveArguments& arguments) {
     return options;
 }
 
-Result<live::TestResult> run_own_test(const LiveArguments& arguments,
-                                      const adapter::OwnTarget& target, live::TestOptions options,
-                                      std::uint64_t run, const std::string& history) {
+Result<TestResult> run_own_test(const LiveArguments& arguments, const OwnTarget& target,
+                                TestOptions options, std::uint64_t run,
+                                const std::string& history) {
     const bool is_simulated = arguments.library.simulate && !target.program.empty();
     if (is_simulated) options.seed = arguments.library.seed.value_or(1) + run - 1;
-    return adapter::run_scripted(target, options, is_simulated, history,
-                                 harness::StopSignals::caught);
+    return run_scripted(target, options, is_simulated, history, harness::StopSignals::caught);
 }
 
 std::string scripted_command(const LiveArguments& arguments, std::uint64_t seed) {
     std::string line = fmt::format("{} live {} --simulate --seed {} --faults {}",
-                                   harness::program_word(harness::program_name()),
-                                   arguments.service, seed, arguments.faults);
+                                   text::program_word(harness::program_name()), arguments.service,
+                                   seed, arguments.faults);
     for (const auto& [option, value] : std::vector<std::pair<const char*, std::string>>{
              {"--aim", arguments.aim},
              {"--fault-for", arguments.fault_for},
@@ -102,11 +99,11 @@ std::string scripted_command(const LiveArguments& arguments, std::uint64_t seed)
              {"--clients", std::to_string(arguments.clients)},
              {"--fencing", arguments.fencing},
              {"--server", arguments.server}})
-        if (!value.empty()) line += fmt::format(" {} {}", option, harness::shell_word(value));
+        if (!value.empty()) line += fmt::format(" {} {}", option, text::shell_word(value));
     return line + (arguments.careful ? " --careful" : "");
 }
 
-std::string sandbox_warnings(const live::TestResult& result) {
+std::string sandbox_warnings(const TestResult& result) {
     if (!result.sandbox) return "";
     std::string text;
     for (const std::string& lack : result.sandbox->lacks) text += lack + "\n";
@@ -116,7 +113,7 @@ std::string sandbox_warnings(const live::TestResult& result) {
     return text;
 }
 
-std::string sandbox_lines(const LiveArguments& arguments, const live::TestResult& result) {
+std::string sandbox_lines(const LiveArguments& arguments, const TestResult& result) {
     if (!result.sandbox) return "";
     std::string text = fmt::format("  seed                 {}, digest {:016x}\n",
                                    result.options.seed, result.sandbox->digest);
@@ -127,4 +124,4 @@ std::string sandbox_lines(const LiveArguments& arguments, const live::TestResult
     return warnings.empty() ? text : text + "\n" + warnings;
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

@@ -15,12 +15,12 @@
 
 #include <unistd.h>
 
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 namespace {
 
-using adapter::Played;
-using adapter::Runner;
-using adapter::SeedsReport;
+using live::Runner;
+using live::SeedsReport;
+using real::Played;
 
 constexpr std::size_t lines_of_one_seed = 14;
 /// An error that comes this often will come in the other seeds, too.
@@ -29,15 +29,15 @@ constexpr std::size_t most_errors = 3;
 constexpr std::size_t kinds_shrunk = 5;
 
 /// True for results that the report names with their seed, so that they have to repeat.
-bool needs_second_run(const adapter::Subject& subject, const Played& played) {
+bool needs_second_run(const Subject& subject, const Played& played) {
     if (played.failed()) return !subject.knows(played.result.kind);
-    return played.has_verdict() && played.result.verdict.outcome == adapter::Outcome::ServerLimit;
+    return played.has_verdict() && played.result.verdict.outcome == Outcome::ServerLimit;
 }
 
-adapter::SubjectOptions subject_options(const LiveArguments& arguments) {
-    const adapter::Arguments& library = arguments.library;
+SubjectOptions subject_options(const LiveArguments& arguments) {
+    const Arguments& library = arguments.library;
     const auto span = [](const std::string& text) {
-        return milliseconds(checked_time(text).count());
+        return milliseconds(episodes::checked_time(text).count());
     };
     return {.service = arguments.service,
             .adapter = library.adapter,
@@ -62,11 +62,11 @@ adapter::SubjectOptions subject_options(const LiveArguments& arguments) {
 
 Result<SeedsReport> begin_report(const LiveArguments& arguments) {
     if (!arguments.endpoints.empty())
-        return error_of("found endpoints in the settings, and --simulate; add --no-config");
-    const adapter::SubjectOptions options = subject_options(arguments);
-    const auto subject = adapter::subject_of(options);
+        return cli::error_of("found endpoints in the settings, and --simulate; add --no-config");
+    const SubjectOptions options = subject_options(arguments);
+    const auto subject = subject_of(options);
     if (!subject) return subject.error();
-    const SeedsArguments& exploring = arguments.exploring;
+    const episodes::SeedsArguments& exploring = arguments.exploring;
     // A settings file may have `seed`, too.
     if (arguments.library.seed && !arguments.names_seeds) {
         SeedsReport report =
@@ -75,26 +75,27 @@ Result<SeedsReport> begin_report(const LiveArguments& arguments) {
         return report;
     }
     const harness::SeedRange all{exploring.first_seed, exploring.seeds.value_or(0)};
-    if (const auto fits = check_seeds(all.first, all.count); !fits) return fits.error();
-    const auto shard = shard_of("live", exploring.shard, all.count);
+    if (const auto fits = cli::check_seeds(all.first, all.count); !fits) return fits.error();
+    const auto shard = cli::shard_of("live", exploring.shard, all.count);
     if (!shard) return shard.error();
     return empty_report(options, subject.value(), all, shard.value());
 }
 
-void explore_seeds(SeedsReport& report, const Runner& runner, const SeedsArguments& exploring) {
+void explore_seeds(SeedsReport& report, const Runner& runner,
+                   const episodes::SeedsArguments& exploring) {
     harness::ExplorePlan plan;
     plan.first_seed = report.seeds.first;
     plan.seeds = report.seeds.count;
-    plan.budget = checked_time(exploring.budget);
+    plan.budget = episodes::checked_time(exploring.budget);
     std::size_t errors = 0;
     plan.enough = [&] {
         return errors >= most_errors || (exploring.fail_fast && report.failed() > 0);
     };
-    Progress progress("live");
+    cli::Progress progress("live");
     const harness::Exploration exploration = runner.play_all(
         plan,
         [&](std::uint64_t seed) {
-            const adapter::Episode episode = adapter::drawn_episode(runner.subject, seed);
+            const Episode episode = drawn_episode(runner.subject, seed);
             Played played = runner.play_in_worker(episode);
             if (!needs_second_run(runner.subject, played)) return played;
             const Played second = runner.play_in_worker(episode);
@@ -105,7 +106,7 @@ void explore_seeds(SeedsReport& report, const Runner& runner, const SeedsArgumen
         [&](std::uint64_t seed, const Played& played) {
             const std::uint64_t before = report.failed();
             if (!played.result.error.empty()) ++errors;
-            report.add(adapter::drawn_episode(runner.subject, seed), played);
+            report.add(drawn_episode(runner.subject, seed), played);
             if (report.failed() > before) progress.count_failure();
         },
         [&](const harness::ExploreProgress& now) { progress.show(now); });
@@ -120,36 +121,38 @@ void say_error(const SeedsReport& report) {
     if (report.error.empty()) return;
     const auto seeds = report.seeds_with("error");
     if (seeds.empty() || report.is_single) {
-        live_error(error_of(report.error));
+        episodes::live_error(cli::error_of(report.error));
         return;
     }
-    live_error(error_of(fmt::format("seed {}: {}\nfor its log, type: {}", seeds.front(),
-                                    report.error, report.command_for(seeds.front()))));
+    episodes::live_error(
+        cli::error_of(fmt::format("seed {}: {}\nfor its log, type: {}", seeds.front(), report.error,
+                                  report.command_for(seeds.front()))));
 }
 
-void run_seeds(SeedsReport& report, const Runner& runner, const SeedsArguments& exploring,
-               const Teller& tell) {
+void run_seeds(SeedsReport& report, const Runner& runner, const episodes::SeedsArguments& exploring,
+               const episodes::Teller& tell) {
     explore_seeds(report, runner, exploring);
     tell(summary_text(report, tell.printing));
     std::size_t told = 0;
-    for (adapter::Finding& finding : report.findings) {
+    for (Finding& finding : report.findings) {
         if (finding.is_expected) continue;
         const bool shrinks = !exploring.no_shrink && told < kinds_shrunk;
-        work_out(finding, runner.workers,
-                 shrinks ? std::optional(checked_time(exploring.shrink_for)) : std::nullopt);
+        episodes::work_out(
+            finding, runner.workers,
+            shrinks ? std::optional(episodes::checked_time(exploring.shrink_for)) : std::nullopt);
         tell.finding(finding, told++ == 0);
     }
 }
 
-void run_one_seed(SeedsReport& report, const Runner& runner, const Teller& tell) {
-    const adapter::Episode episode = adapter::drawn_episode(runner.subject, report.seeds.first);
+void run_one_seed(SeedsReport& report, const Runner& runner, const episodes::Teller& tell) {
+    const Episode episode = drawn_episode(runner.subject, report.seeds.first);
     auto played = runner.play(episode);
     report.interrupted = !played;
     if (!played) return;
     std::string stem;
     std::string doubt;
     const bool has_passed =
-        played->has_verdict() && played->result.verdict.outcome == adapter::Outcome::Passed;
+        played->has_verdict() && played->result.verdict.outcome == Outcome::Passed;
     if (!played->timed_out && (!has_passed || tell.printing.verbose)) {
         if (const auto folder = live_folder())
             stem = fmt::format("{}/{}-seed-{}", folder.value(), short_name_of(report.options),
@@ -157,49 +160,49 @@ void run_one_seed(SeedsReport& report, const Runner& runner, const Teller& tell)
         if (const auto second = runner.play(episode, {stem}); second && played->has_verdict())
             played->repeats = is_same_run(*played, *second);
         if (played->repeats == false)
-            doubt = doubt_about(runner.workers,
-                                adapter::EpisodeRepro(report.options, runner.subject, episode));
+            doubt =
+                doubt_about(runner.workers, EpisodeRepro(report.options, runner.subject, episode));
     }
     report.add(episode, *played);
-    const adapter::EpisodeResult& result = played->result;
-    tell(tell.printing.verbose ? adapter::whole_story_text(result.story)
-                               : adapter::story_text(result.story, lines_of_one_seed));
+    const EpisodeResult& result = played->result;
+    tell(tell.printing.verbose ? whole_story_text(result.story)
+                               : story_text(result.story, lines_of_one_seed));
     tell(summary_text(report, tell.printing));
-    if (played->has_verdict())
-        tell(adapter::labelled("digest", adapter::digest_text(result.digest)));
-    tell(adapter::labelled("details", result.verdict.details) +
-         adapter::labelled("warning", doubt) + adapter::files_text(stem, tell.printing.verbose));
-    for (adapter::Finding& finding : report.findings) {
+    if (played->has_verdict()) tell(labelled("digest", digest_text(result.digest)));
+    tell(labelled("details", result.verdict.details) + labelled("warning", doubt) +
+         files_text(stem, tell.printing.verbose));
+    for (Finding& finding : report.findings) {
         finding.stem = stem;
         finding.doubt = doubt;
         if (!finding.is_expected && doubt.empty())
-            tell(adapter::labelled("shrink", fmt::format("{} --first-seed {} --seeds 1",
-                                                         report.command, episode.seed)));
+            tell(labelled("shrink", fmt::format("{} --first-seed {} --seeds 1", report.command,
+                                                episode.seed)));
     }
 }
 
 }  // namespace
 
 bool draws_episodes(const LiveArguments& arguments) {
-    const adapter::Arguments& library = arguments.library;
+    const Arguments& library = arguments.library;
     if (!library.simulate || arguments.names_fault) return false;
     return arguments.names_seeds ||
            (library.situations.empty() && (library.seed || arguments.exploring.seeds));
 }
 
 ExitCode live_seeds(const LiveArguments& arguments) {
-    const adapter::Arguments& library = arguments.library;
-    const SeedsArguments& exploring = arguments.exploring;
+    const Arguments& library = arguments.library;
+    const episodes::SeedsArguments& exploring = arguments.exploring;
     auto begun = begin_report(arguments);
-    if (!begun) return live_error(begun.error());
+    if (!begun) return episodes::live_error(begun.error());
     SeedsReport& report = begun.value();
-    auto files = ReportFiles::open(library.json, library.junit);
-    if (!files) return live_error(files.error());
+    auto files = episodes::ReportFiles::open(library.json, library.junit);
+    if (!files) return episodes::live_error(files.error());
 
     const harness::StopSignals signals;
-    const Teller tell{harness::printing_for(STDOUT_FILENO, exploring.verbose),
-                      library.json == "-" || library.junit == "-"};
-    Runner runner{report.subject, {jobs_of(exploring.jobs), checked_time(exploring.watchdog)}};
+    const episodes::Teller tell{text::printing_for(STDOUT_FILENO, exploring.verbose),
+                                library.json == "-" || library.junit == "-"};
+    Runner runner{report.subject,
+                  {cli::jobs_of(exploring.jobs), episodes::checked_time(exploring.watchdog)}};
     const auto work = runner.workers.make_folder();
     report.error = work ? sandbox::why_unavailable() : work.error().message;
     if (report.error.empty())
@@ -216,31 +219,33 @@ ExitCode live_seeds(const LiveArguments& arguments) {
     return files.value().write(report);
 }
 
-ExitCode replay_programs(const ReplayArguments& arguments) {
-    adapter::EpisodeRepro repro;
-    return replay_episode(arguments, repro);
+ExitCode replay_programs(const repro::command::ReplayArguments& arguments) {
+    EpisodeRepro repro;
+    return episodes::replay_episode(arguments, repro);
 }
 
-ExitCode shrink_programs(const ShrinkArguments& arguments) {
-    return shrink_episode(arguments, std::make_shared<adapter::EpisodeRepro>());
+ExitCode shrink_programs(const repro::command::ShrinkArguments& arguments) {
+    return episodes::shrink_episode(arguments, std::make_shared<EpisodeRepro>());
 }
 
-ExitCode merge_seeds(const MergeArguments& arguments) {
+ExitCode merge_seeds(const gate::command::MergeArguments& arguments) {
     if (!arguments.out.empty() || !arguments.rates.empty())
-        return bad_input(error_of("--out and --rates are only for the results of `explore`"));
-    auto merged = adapter::merged_report(arguments.directories, arguments.partial);
-    if (!merged) return bad_input(merged.error());
+        return cli::bad_input(
+            cli::error_of("--out and --rates are only for the results of `explore`"));
+    auto merged = merged_report(arguments.directories, arguments.partial);
+    if (!merged) return cli::bad_input(merged.error());
     const SeedsReport& report = merged.value();
-    auto files = ReportFiles::open(arguments.json, arguments.junit, arguments.directories);
-    if (!files) return bad_input(files.error());
-    const Teller tell{harness::printing_for(STDOUT_FILENO, arguments.verbose),
-                      arguments.json == "-" || arguments.junit == "-"};
+    auto files =
+        episodes::ReportFiles::open(arguments.json, arguments.junit, arguments.directories);
+    if (!files) return cli::bad_input(files.error());
+    const episodes::Teller tell{text::printing_for(STDOUT_FILENO, arguments.verbose),
+                                arguments.json == "-" || arguments.junit == "-"};
     tell(summary_text(report, tell.printing));
     std::size_t told = 0;
-    for (const adapter::Finding& finding : report.findings)
+    for (const Finding& finding : report.findings)
         if (!finding.is_expected) tell.finding(finding, told++ == 0);
     say_error(report);
     return files.value().write(report);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

@@ -5,7 +5,7 @@
 #include "tools/repro/command/commands.hpp"
 
 /// Real programs in drawn episodes, and their repros.
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 
 /// True if the options ask for drawn episodes, and not for situations or for one chosen fault.
 bool draws_episodes(const LiveArguments& arguments);
@@ -13,13 +13,13 @@ bool draws_episodes(const LiveArguments& arguments);
 ExitCode live_seeds(const LiveArguments& arguments);
 
 /// `merge`, for the JSON reports of shards.
-bool merges_seeds(const MergeArguments& arguments);
-ExitCode merge_seeds(const MergeArguments& arguments);
+bool merges_seeds(const gate::command::MergeArguments& arguments);
+ExitCode merge_seeds(const gate::command::MergeArguments& arguments);
 
 /// `replay` and `shrink`, for a file that is a scenario::is_repro_of_programs().
-bool replays_programs(const ReplayArguments& arguments);
-ExitCode replay_programs(const ReplayArguments& arguments);
-bool shrinks_programs(const ShrinkArguments& arguments);
-ExitCode shrink_programs(const ShrinkArguments& arguments);
+bool replays_programs(const repro::command::ReplayArguments& arguments);
+ExitCode replay_programs(const repro::command::ReplayArguments& arguments);
+bool shrinks_programs(const repro::command::ShrinkArguments& arguments);
+ExitCode shrink_programs(const repro::command::ShrinkArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

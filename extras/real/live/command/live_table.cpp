@@ -17,31 +17,31 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 namespace {
 
 struct FaultCase {
     const char* title;
-    live::FaultKind fault;
-    live::Aim aim;
+    FaultKind fault;
+    Aim aim;
 };
 constexpr std::array<FaultCase, 8> cases{{
-    {"no faults", live::FaultKind::None, live::Aim::Leader},
-    {"leader paused", live::FaultKind::Pause, live::Aim::Leader},
-    {"leader killed", live::FaultKind::CrashKill, live::Aim::Leader},
-    {"leader cut off", live::FaultKind::Cut, live::Aim::Leader},
-    {"leader slow", live::FaultKind::Delay, live::Aim::Leader},
-    {"holder paused", live::FaultKind::Pause, live::Aim::Holder},
-    {"holder killed", live::FaultKind::CrashKill, live::Aim::Holder},
-    {"holder cut off", live::FaultKind::Cut, live::Aim::Holder},
+    {"no faults", FaultKind::None, Aim::Leader},
+    {"leader paused", FaultKind::Pause, Aim::Leader},
+    {"leader killed", FaultKind::CrashKill, Aim::Leader},
+    {"leader cut off", FaultKind::Cut, Aim::Leader},
+    {"leader slow", FaultKind::Delay, Aim::Leader},
+    {"holder paused", FaultKind::Pause, Aim::Holder},
+    {"holder killed", FaultKind::CrashKill, Aim::Holder},
+    {"holder cut off", FaultKind::Cut, Aim::Holder},
 }};
 
-using Cells = std::vector<harness::Table::Cell>;
+using Cells = std::vector<text::Table::Cell>;
 
-harness::Table::Cell cell_of(const live::Score& score) {
-    const auto tone = score.bad_runs() > 0            ? harness::Tone::Bad
-                      : score.inconclusive_runs() > 0 ? harness::Tone::Warn
-                                                      : harness::Tone::Good;
+text::Table::Cell cell_of(const Score& score) {
+    const auto tone = score.bad_runs() > 0            ? text::Tone::Bad
+                      : score.inconclusive_runs() > 0 ? text::Tone::Warn
+                                                      : text::Tone::Good;
     return {score.worst(), tone};
 }
 
@@ -50,8 +50,8 @@ std::string markdown_of(const std::vector<Cells>& rows) {
     for (const Cells& row : rows) {
         std::vector<std::string> cells;
         for (const auto& cell : row)
-            cells.push_back(cell.tone == harness::Tone::Bad ? "**" + cell.text + "**" : cell.text);
-        out += out.empty() ? harness::markdown_head(cells) : harness::markdown_row(cells);
+            cells.push_back(cell.tone == text::Tone::Bad ? "**" + cell.text + "**" : cell.text);
+        out += out.empty() ? text::markdown_head(cells) : text::markdown_row(cells);
     }
     return out;
 }
@@ -69,13 +69,13 @@ std::string how_to_repeat(LiveArguments arguments) {
 
 /// The runs of one service in one case.
 struct Runs {
-    live::Score score;
-    live::TestResult last;
+    Score score;
+    TestResult last;
 };
 
-Result<Runs> test(const LiveArguments& arguments, const live::Service& service,
+Result<Runs> test(const LiveArguments& arguments, const Service& service,
                   const std::string& program, const FaultCase& fault_case,
-                  const live::TestOptions& options) {
+                  const TestOptions& options) {
     const std::uint64_t count = arguments.runs.value_or(3);
     std::string name = fmt::format("{}-{}", service.name, fault_case.title);
     std::replace(name.begin(), name.end(), ' ', '-');
@@ -89,7 +89,7 @@ Result<Runs> test(const LiveArguments& arguments, const live::Service& service,
         if (!result) return result.error();
         runs.last = std::move(result).value();
         fmt::print(stderr, "{}", sandbox_warnings(runs.last));
-        (void)live::write_timeline(runs.last.history, runs.last.report);
+        (void)write_timeline(runs.last.history, runs.last.report);
         runs.score.add(runs.last);
     }
     return runs;
@@ -97,10 +97,10 @@ Result<Runs> test(const LiveArguments& arguments, const live::Service& service,
 
 }  // namespace
 
-ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
-    OutputFile markdown("--markdown", arguments.markdown);
-    if (const auto error = markdown.check()) return live_error(*error);
-    const std::string no_networks = arguments.library.simulate ? "" : live::why_no_networks();
+ExitCode live_table(const LiveArguments& arguments, TestOptions options) {
+    cli::OutputFile markdown("--markdown", arguments.markdown);
+    if (const auto error = markdown.check()) return episodes::live_error(*error);
+    const std::string no_networks = arguments.library.simulate ? "" : why_no_networks();
     if (!no_networks.empty())
         fmt::print(stderr, "live: skipping cuts and delays: {}\n", no_networks);
     // One row for each case, and one for its models.
@@ -109,9 +109,9 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
         rows.push_back({{fault_case.title}});
         if (arguments.against_model) rows.push_back({{"- in the model"}});
     }
-    live::Score all;
+    Score all;
     std::optional<Error> failure;
-    for (const live::Service& service : live::services()) {
+    for (const Service& service : services()) {
         const auto program = installed(service.servers->program);
         if (service.reach == nullptr || !program) {
             fmt::print(
@@ -122,7 +122,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
         }
         for (Cells& row : rows) row.push_back({"not exercised"});
         rows.front().back().text = service.name;
-        live::TestResult real;
+        TestResult real;
         auto row = rows.begin();
         for (const FaultCase& fault_case : cases) {
             if (failure || harness::StopSignals::caught()) break;
@@ -130,7 +130,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
             options.aim = fault_case.aim;
             options.fault_for = {};
             ++row;
-            if (!live::needs_networks(fault_case.fault) || no_networks.empty()) {
+            if (!needs_networks(fault_case.fault) || no_networks.empty()) {
                 const auto runs = test(arguments, service, *program, fault_case, options);
                 if (!runs) {
                     failure = runs.error();
@@ -144,25 +144,26 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
                 real = last;
             }
             if (!arguments.against_model) continue;
-            const auto model = run_live_model(
-                service.name, live::with_strong_fault(options, service.takeover), real);
+            const auto model =
+                run_live_model(service.name, with_strong_fault(options, service.takeover), real);
             if (model) (++row)->back() = cell_of(model.value().score);
             if (!model) failure = model.error();
         }
     }
-    if (all.runs() == 0) return live_error(failure.value_or(Error{"no service was tested", {}}));
+    if (all.runs() == 0)
+        return episodes::live_error(failure.value_or(Error{"no service was tested", {}}));
     const bool quiet = markdown.is_standard_output();
     if (markdown) markdown.write(markdown_of(rows));
     const std::string why = markdown.close();
     if (!quiet) {
-        harness::Table table(std::vector(rows.front().size(), harness::Table::Align::Left));
+        text::Table table(std::vector(rows.front().size(), text::Table::Align::Left));
         for (const Cells& one : rows) table.row(one);
         fmt::print("{}\n{}\nHistories and timelines are in .lockstep/live\n",
-                   table.text(harness::paint_for(STDOUT_FILENO), ""), all.agreement());
+                   table.text(text::paint_for(STDOUT_FILENO), ""), all.agreement());
         if (arguments.library.simulate) fmt::print("{}", how_to_repeat(arguments));
     }
-    if (!why.empty()) return live_error({why, {}});
-    return failure ? live_error(*failure) : live_code(all);
+    if (!why.empty()) return episodes::live_error({why, {}});
+    return failure ? episodes::live_error(*failure) : live_code(all);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

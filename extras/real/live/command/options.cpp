@@ -16,11 +16,11 @@
 #include <initializer_list>
 #include <string>
 
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 namespace {
 
 /// Call this after all other options were added.
-void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
+void add_library_options(CLI::App& command, Arguments& arguments) {
     constexpr const char* group = "Your own library";
     const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
         return command.add_option(name, value, help)->type_name(type)->group(group);
@@ -55,10 +55,10 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
         ->allow_extra_args(false);
     add("--patience", arguments.patience, "SPAN",
         "How long to wait for a grant or an answer (default: depends on the server)")
-        ->check(wall_time());
+        ->check(cli::wall_time());
     add("--max-idle", arguments.max_idle, "SPAN",
         "How long a client may wait for a free lock (default: depends on the library)")
-        ->check(wall_time());
+        ->check(cli::wall_time());
     add("--parallel", arguments.parallel, "N", "Test cases to run at once (default 12)")
         ->check(CLI::Range(1, 64));
     add("--server-command", arguments.server_command, "COMMAND",
@@ -84,7 +84,7 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
 
 void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
     constexpr const char* group = "Simulation";
-    SeedsArguments& exploring = arguments.exploring;
+    episodes::SeedsArguments& exploring = arguments.exploring;
     const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
         return command.add_option(name, value, help)->type_name(type)->group(group);
     };
@@ -93,23 +93,24 @@ void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
     };
     flag("--simulate", arguments.library.simulate, "Runs servers and clients under simulated time");
     add("--seeds", exploring.seeds, "N", "Runs this many seeds, each with its own random faults")
-        ->check(whole_number());
+        ->check(cli::whole_number());
     add("--seed", arguments.library.seed, "N", "Runs this one seed, and prints what happened")
-        ->check(whole_number());
-    add("--first-seed", exploring.first_seed, "N", "First seed (default 1)")->check(whole_number());
-    add_jobs(&command, exploring.jobs);
+        ->check(cli::whole_number());
+    add("--first-seed", exploring.first_seed, "N", "First seed (default 1)")
+        ->check(cli::whole_number());
+    cli::add_jobs(&command, exploring.jobs);
     command.get_option("--jobs")->group(group);
     flag("--fail-fast", exploring.fail_fast, "Ends at the first failure");
     add("--budget", exploring.budget, "SPAN",
         "Starts no new runs after this time, such as 90s or 2h")
-        ->check(wall_time());
+        ->check(cli::wall_time());
     add("--watchdog", exploring.watchdog, "SPAN", "Time limit for a single run (default 10m)")
-        ->check(wall_time());
+        ->check(cli::wall_time());
     add("--shard", exploring.shard, "i/n", "Runs only part i of n of the seeds: 2/4, or auto");
     flag("--no-shrink", exploring.no_shrink, "Does not shrink failures");
     add("--shrink-for", exploring.shrink_for, "SPAN",
         "Time to shrink each kind of failure (default 2m)")
-        ->check(wall_time());
+        ->check(cli::wall_time());
     command.add_flag("-v,--verbose", exploring.verbose,
                      "Prints each test case or seed, and all steps of each failure");
 }
@@ -155,10 +156,10 @@ void refuse_mixtures(const CLI::App& command) {
     refuse(drawing, {"--against-model", "--history", "--markdown"}, "expected only one of them");
 }
 
-Words live_services() {
-    Words names;
-    for (const live::Service& service : live::services()) names.emplace_back(service.name);
-    for (const std::string& name : live::server_names())
+cli::Words live_services() {
+    cli::Words names;
+    for (const Service& service : services()) names.emplace_back(service.name);
+    for (const std::string& name : server_names())
         if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
     return names;
 }
@@ -170,12 +171,12 @@ std::vector<std::pair<std::string, std::string>> live_values() {
         {"--situation | --expect",
          fmt::format(
              R"(words='{}'; [[ $before == --expect && " ${{COMP_WORDS[*]}} " == *" --seeds "* ]] && words='{}')",
-             joined(adapter::situation_names(), " "), joined(adapter::failure_names(), " "))}};
+             joined(situation_names(), " "), joined(failure_names(), " "))}};
 }
 
 /// `replay`, `shrink` and `merge` also take the files of `live`.
-void join_other_commands(CommandLine& line) {
-    Command& added = line.last();
+void join_other_commands(cli::CommandLine& line) {
+    cli::Command& added = line.last();
     added.hand_over = hand_over_live;
     added.own_keys = {"seeds", "seed"};  // they change what `live` does
     added.completions = {
@@ -187,7 +188,7 @@ void join_other_commands(CommandLine& line) {
 
 }  // namespace
 
-void add_live(CommandLine& line) {
+void add_live(cli::CommandLine& line) {
     auto& arguments =
         line.add("live", "Tests a real lock service or library on this machine", live);
     CLI::App* command = line.last().options;
@@ -197,7 +198,7 @@ void add_live(CommandLine& line) {
         return command->add_option(name, value, help)->type_name(type);
     };
     const auto span = [&](const char* name, std::string& value, const char* help) {
-        text(name, value, "SPAN", help)->check(wall_time());
+        text(name, value, "SPAN", help)->check(cli::wall_time());
     };
     text("service", arguments.service, "SERVICE",
          "Service to test: etcd, redis, redis-failover, zookeeper or lockstepd (default: all). "
@@ -214,10 +215,10 @@ void add_live(CommandLine& line) {
          "Latency added to each packet by --faults delay (default: depends on --ttl)");
     span("--run-for", arguments.run_for, "Time limit for the clients' work (default 50s)");
     text("--ttl", arguments.ttl, "SPAN", "Length of a lease (default 2s; kubernetes: 15s)")
-        ->check(wall_time())
+        ->check(cli::wall_time())
         ->check([](const std::string& ttl) {
             constexpr std::chrono::milliseconds shortest{100};
-            return parse_wall_time("", ttl).value() < shortest
+            return cli::parse_wall_time("", ttl).value() < shortest
                        ? "found " + ttl + "; expected 100ms or more"
                        : std::string();
         });
@@ -229,7 +230,7 @@ void add_live(CommandLine& line) {
     command
         ->add_option("--runs", arguments.runs, "Number of runs (default 1, or 3 without SERVICE)")
         ->type_name("N")
-        ->check(whole_number())
+        ->check(cli::whole_number())
         ->check([](const std::string& runs) {
             return std::string(runs == "0" ? "found 0; expected 1 or more" : "");
         });
@@ -267,7 +268,7 @@ void add_live(CommandLine& line) {
     add_simulation_options(*command, arguments);
     command->final_callback([command, &arguments] {
         refuse_mixtures(*command);
-        const live::ServerKind* const kind = live::server_kind(arguments.service);
+        const ServerKind* const kind = server_kind(arguments.service);
         if (kind != nullptr && kind->default_ttl != nullptr && command->count("--ttl") == 0)
             arguments.ttl = kind->default_ttl;
         arguments.names_fault = command->count("--faults") + command->count("--aim") > 0;
@@ -284,4 +285,4 @@ void add_live(CommandLine& line) {
         "  lockstep live etcd");
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

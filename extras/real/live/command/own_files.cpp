@@ -12,9 +12,9 @@
 #include <string_view>
 #include <system_error>
 
-namespace lockstep::cli {
+namespace lockstep::real::live::command {
 
-bool merges_seeds(const MergeArguments& arguments) {
+bool merges_seeds(const gate::command::MergeArguments& arguments) {
     const auto is_json = [](const std::string& path) {
         std::error_code unknown;
         if (std::filesystem::is_directory(path, unknown)) return false;
@@ -24,20 +24,20 @@ bool merges_seeds(const MergeArguments& arguments) {
     return std::ranges::any_of(arguments.directories, is_json);
 }
 
-bool replays_programs(const ReplayArguments& arguments) {
+bool replays_programs(const repro::command::ReplayArguments& arguments) {
     return scenario::is_repro_of_programs(arguments.file);
 }
 
-bool shrinks_programs(const ShrinkArguments& arguments) {
-    return scenario::is_repro_of_programs(path_of(arguments.scenario));
+bool shrinks_programs(const repro::command::ShrinkArguments& arguments) {
+    return scenario::is_repro_of_programs(cli::path_of(arguments.scenario));
 }
 
 std::optional<int> run_child_of_live(int argc, char** argv) {
     const std::string_view path = argc > 0 ? argv[0] : "";
-    if (adapter::is_job(path)) return adapter::run_job(path);
-    if (argc != 3 || argv[1] != live::guest_option) return std::nullopt;
-    if (const auto error = hand_over_live(argv)) return static_cast<int>(bad_input(*error));
-    return live::run_guest();
+    if (is_job(path)) return run_job(path);
+    if (argc != 3 || argv[1] != guest_option) return std::nullopt;
+    if (const auto error = hand_over_live(argv)) return static_cast<int>(cli::bad_input(*error));
+    return run_guest();
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::live::command

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Long enough for the holder and an older one to be asked.
@@ -160,4 +160,4 @@ void Actor::release() {
     hooks_.reach("before-release");
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Leads one client through its agenda, and starts it again after it has ended.
 class Actor {
@@ -90,4 +90,4 @@ private:
     bool was_due_ = false;  ///< the release of this hold
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 Agenda::Agenda(const Setup& setup, std::uint64_t seed, std::size_t client)
     : lease_(setup.lease),
@@ -42,4 +42,4 @@ const Errand& Agenda::errand_after(Duration time) {
     return errand_;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// A stretch of time in which a client wants the lock. Times count from the start of the faults.
 struct Errand {
@@ -49,4 +49,4 @@ private:
     Errand errand_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 AimedReleases::AimedReleases(const Setup& setup, std::uint64_t seed, std::deque<Actor>& actors)
     : setup_(setup), actors_(actors), random_(hash_words(seed, hash_name("aimed releases"))) {}
@@ -93,4 +93,4 @@ void AimedReleases::end() {
     has_released_ = false;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

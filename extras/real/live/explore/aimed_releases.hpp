@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Puts off some releases of a seed until one of the library's timers fires, one at a time.
 class AimedReleases {
@@ -47,4 +47,4 @@ private:
     bool has_released_ = false;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -8,7 +8,7 @@
 #include <map>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 TimedVerdict judge_survival(const Trace& trace, const Setup& setup) {
     for (const Hold& hold : trace.holds) {
@@ -52,4 +52,4 @@ TimedVerdict judge_recovery(const Trace& trace, const Setup& setup) {
     return {};
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -7,7 +7,7 @@
 #include <set>
 #include <string_view>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 bool are_concurrent(const PlayedFault& one, const PlayedFault& other) {
@@ -151,7 +151,7 @@ private:
     void add_of_server(const PlayedFault& played) {
         const sim::FaultKind kind = played.fault.kind;
         const bool fails_over = setup_.teamwork() == Teamwork::Failover;
-        const bool has_locks = !fails_over || played.target.number < live::first_sentinel;
+        const bool has_locks = !fails_over || played.target.number < first_sentinel;
         if (kind == sim::FaultKind::ClockDrift) {
             if (has_locks && drifts_too_much(all_, played)) add(Fault::Kind::ServerClock, played);
             return;
@@ -242,7 +242,7 @@ Time able_since(const std::vector<PlayedFault>& played, const Setup& setup, std:
 Duration patience_after(const std::vector<PlayedFault>& played, const Setup& setup,
                         const std::string& version) {
     const bool jumps_delay =
-        expires_by_wall_clock(setup) || live::EtcdVersion(version).expiry_waits_for_wall_clock;
+        expires_by_wall_clock(setup) || EtcdVersion(version).expiry_waits_for_wall_clock;
     Duration patience = setup.patience;
     bool has_hit_server = false;
     for (const PlayedFault& one : played) {
@@ -255,4 +255,4 @@ Duration patience_after(const std::vector<PlayedFault>& played, const Setup& set
     return patience + seconds(has_hit_server && setup.teamwork() == Teamwork::Failover ? 30 : 0);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

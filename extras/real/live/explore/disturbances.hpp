@@ -10,7 +10,7 @@
 #include <vector>
 
 /// What the faults that were played mean for a lock.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// There is a letter for each.
 inline constexpr std::size_t most_clients = 26;
@@ -20,7 +20,7 @@ inline constexpr Ppm drift_bound{10'000};
 /// Also true if it is not known.
 bool expires_by_wall_clock(const Setup& setup);
 
-/// The faults as the judge knows them. `has_old_leader_limit`: see live::old_leader_limit().
+/// The faults as the judge knows them. `has_old_leader_limit`: see old_leader_limit().
 std::vector<Fault> disturbances(const std::vector<PlayedFault>& played, const Setup& setup,
                                 bool has_old_leader_limit);
 
@@ -35,4 +35,4 @@ Time able_since(const std::vector<PlayedFault>& played, const Setup& setup, std:
 Duration patience_after(const std::vector<PlayedFault>& played, const Setup& setup,
                         const std::string& version = "");
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <array>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 constexpr std::array drawn_kinds{sim::FaultKind::Pause,     sim::FaultKind::Cut,
@@ -98,7 +98,7 @@ private:
         }
     }
 
-    std::string any_server() { return name_of(Party{true, random_.below(setup_.servers())}); }
+    std::string any_server() { return real::name_of(Party{true, random_.below(setup_.servers())}); }
     std::string any_client() { return client_name(random_.below(episode_.clients)); }
 
     void aim_at_server(sim::Fault& fault) {
@@ -288,4 +288,4 @@ Episode drawn_episode(const Subject& subject, std::uint64_t seed) {
     return subject.own ? own_fitted(subject, episode) : episode;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

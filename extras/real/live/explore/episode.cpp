@@ -11,7 +11,7 @@
 
 #include <memory>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 Subject surveyed(const Subject& subject, const EpisodeFiles& files) {
     if (subject.own) return own_surveyed(subject, files);
@@ -35,7 +35,7 @@ std::string why_unplayable(const Subject& subject, const Episode& episode) {
     if (episode.clients < 2 || episode.clients > most_clients)
         return fmt::format("found {} clients; expected 2 to {}", episode.clients, most_clients);
     if (episode.length < Duration{}) return "found a negative length of the run";
-    const std::string why = why_unplayable(episode.faults, subject.setup, episode.clients);
+    const std::string why = real::why_unplayable(episode.faults, subject.setup, episode.clients);
     return why.empty() && subject.own ? why_own_cannot_play(subject, episode) : why;
 }
 
@@ -61,4 +61,4 @@ EpisodeResult play_episode(const Subject& subject, const Episode& episode,
     return result;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -15,7 +15,7 @@
 #include <vector>
 
 /// Explores real programs: each seed draws what clients do and which faults happen.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// The programs under test.
 struct Subject {
@@ -23,7 +23,7 @@ struct Subject {
     Setup setup;
     /// Given: the clients are Lockstep's own, for the service of this name, and the servers are
     /// under test. Faults and times of these options mean nothing.
-    std::optional<live::TestOptions> own = {};
+    std::optional<TestOptions> own = {};
     std::string own_service = {};
     /// Kinds of failure that do not end an episode. Its result is the first failure of another
     /// kind, or else the first of these.
@@ -56,4 +56,4 @@ std::string why_unplayable(const Subject& subject, const Episode& episode);
 EpisodeResult play_episode(const Subject& subject, const Episode& episode,
                            const EpisodeFiles& files);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -20,7 +20,7 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 constexpr Duration longest_wait_of_run = milliseconds(20);
@@ -51,7 +51,7 @@ public:
         }
         result_.faults = player.counts();
         if (stuck_ && actors_.size() < most_clients) examine(actors_[*stuck_].client());
-        const live::PrivateFiles history_and_timeline;
+        const PrivateFiles history_and_timeline;
         conclude();
         if (files_.has_timeline) draw_history(trace_, setup_, files_.stem, result_.verdict);
         return result_;
@@ -121,7 +121,7 @@ private:
         while (!engine_.are_servers_ready()) turn(never);
         result_.version = engine_.version();
         if (setup_.server != nullptr && setup_.servers() > 1)
-            trace_.old_leader_limit = live::old_leader_limit(*setup_.server, result_.version);
+            trace_.old_leader_limit = old_leader_limit(*setup_.server, result_.version);
         while (actors_.size() < episode_.clients) add_actor();
         const Time limit = now() + std::max(longest_start, setup_.patience).ns;
         for (const Actor& actor : actors_)
@@ -243,7 +243,9 @@ private:
         trace_.end = now();
     }
 
-    bool is_known(const Verdict& verdict) const { return subject_.knows(name_of(verdict.outcome)); }
+    bool is_known(const Verdict& verdict) const {
+        return subject_.knows(real::name_of(verdict.outcome));
+    }
 
     /// Ends the run, unless the failure is known.
     void fail(const Verdict& verdict, Time time) {
@@ -386,7 +388,8 @@ private:
             return is_overdue(actor.started()) ? stuck("was not ready") : Verdict{};
         if (const std::optional<Call>& call = one.open_call();
             call && call->verb != Verb::Acquire && is_overdue(call->asked))
-            return stuck(fmt::format("did not answer `{}`", name_of(call->verb)), Cause::NoAnswer);
+            return stuck(fmt::format("did not answer `{}`", real::name_of(call->verb)),
+                         Cause::NoAnswer);
         if (one.wants() && is_overdue(std::max(one.wanted_since(), last_use())))
             return stuck("did not get the unused lock");
         return {};
@@ -546,7 +549,7 @@ private:
             result_.failed_at = {};
             return;
         }
-        result_.kind = name_of(verdict.outcome);
+        result_.kind = real::name_of(verdict.outcome);
         const auto after =
             std::ranges::upper_bound(result_.story, result_.failed_at, {}, &StoryLine::at);
         StoryLine violation{result_.failed_at,
@@ -588,4 +591,4 @@ EpisodeResult run_library(const Subject& subject, const Episode& episode, const 
     return LibraryRun(subject, episode, files, engine).run();
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -12,27 +12,26 @@
 #include <sys/wait.h>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
-live::Access start_service(HostedEngine& engine, const Setup& setup,
-                           const std::function<bool()>& stop) {
+Access start_service(HostedEngine& engine, const Setup& setup, const std::function<bool()>& stop) {
     engine.start_servers();
     // The engine throws if they take too long.
     while (!engine.are_servers_ready()) {
         if (stop()) throw Refusal("interrupted");
         engine.wait_until(engine.now() + milliseconds(100).ns);
     }
-    live::Access access;
+    Access access;
     access.least_timeout = milliseconds(200);
     access.version = engine.version().empty() ? setup.server->product : engine.version();
     const bool has_sentinels = setup.teamwork() == Teamwork::Failover;
     if (has_sentinels) access.version += " with a replica";
-    for (std::size_t i = has_sentinels ? live::first_sentinel : 0; i < setup.servers(); ++i)
+    for (std::size_t i = has_sentinels ? first_sentinel : 0; i < setup.servers(); ++i)
         access.endpoints.push_back(engine.servers().nodes()[i].address());
     return access;
 }
 
-OwnClients::OwnClients(HostedEngine& engine, live::GuestJob job, std::size_t count)
+OwnClients::OwnClients(HostedEngine& engine, GuestJob job, std::size_t count)
     : engine_(engine), job_(std::move(job)), clients_(count) {
     // Clients reach the store through a Unix socket, so no fault of the network hits it.
     store_ = {.host = &engine.add_own_host(std::nullopt), .name = "the store"};
@@ -56,7 +55,7 @@ void OwnClients::start_guest(Client& guest) {
     job_.is_store = &guest == &store_;
     job_.worker.name = guest.name;
     job_.worker.folder = engine_.seen_folder();
-    guest.process = guest.host->start(live::guest_launch(job_), Wiring::Dialogue);
+    guest.process = guest.host->start(guest_launch(job_), Wiring::Dialogue);
 }
 
 void OwnClients::watch_guest(const Client& guest) {
@@ -73,8 +72,8 @@ void OwnClients::watch_guest(const Client& guest) {
     throw Refusal(is_bug ? own_bug(text) : text);
 }
 
-std::vector<live::ClientNews> OwnClients::listen(FaultPlayer* player) {
-    std::vector<live::ClientNews> heard;
+std::vector<ClientNews> OwnClients::listen(FaultPlayer* player) {
+    std::vector<ClientNews> heard;
     watch_guest(store_);
     for (std::size_t number = 0; number < clients_.size(); ++number) {
         Client& client = clients_[number];
@@ -82,8 +81,8 @@ std::vector<live::ClientNews> OwnClients::listen(FaultPlayer* player) {
         watch_guest(client);
         client.unread += client.host->output();
         // The player may kill the client, which empties `unread`.
-        while (client.unread.size() >= sizeof(live::ClientNews)) {
-            live::ClientNews news;
+        while (client.unread.size() >= sizeof(ClientNews)) {
+            ClientNews news;
             std::memcpy(&news, client.unread.data(), sizeof news);
             client.unread.erase(0, sizeof news);
             LOCKSTEP_ASSERT(lives_.at(news.client).name == client.name,
@@ -109,23 +108,22 @@ void OwnClients::finish(Duration longest) {
     store_.host->clear();
 }
 
-void OwnClients::write_history(const std::filesystem::path& folder,
-                               std::vector<live::FaultSpan> faults, const std::string& path,
-                               std::int64_t drift_ppm) const {
-    for (live::FaultSpan& fault : faults) {
+void OwnClients::write_history(const std::filesystem::path& folder, std::vector<FaultSpan> faults,
+                               const std::string& path, std::int64_t drift_ppm) const {
+    for (FaultSpan& fault : faults) {
         fault.from += clock_offset_;
         if (fault.to != never) fault.to += clock_offset_;
     }
     std::vector<std::filesystem::path> parts;
     parts.reserve(lives_.size());
     for (std::size_t life = 0; life < lives_.size(); ++life)
-        parts.push_back(folder / live::history_file(life));
-    if (const auto error = live::merge_history(parts, faults, path, drift_ppm))
+        parts.push_back(folder / history_file(life));
+    if (const auto error = merge_history(parts, faults, path, drift_ppm))
         throw Refusal(error->file + ": " + error->message);
 }
 
-void OwnClients::hear(std::size_t client, const live::ClientNews& news, FaultPlayer* player) {
-    using Kind = live::ClientNews::Kind;
+void OwnClients::hear(std::size_t client, const ClientNews& news, FaultPlayer* player) {
+    using Kind = ClientNews::Kind;
     Client& one = clients_[client];
     const auto say = [&](const std::string& text) {
         tell({{}, one.name + " " + text});
@@ -190,7 +188,7 @@ void OwnClients::kill(std::size_t client) {
 
 void OwnClients::restart(std::size_t client) {
     Client& one = clients_[client];
-    one.name = name_of(Party{false, client});
+    one.name = real::name_of(Party{false, client});
     if (++one.starts > 1) one.name += fmt::format("-{}", one.starts);
     if (!job_.worker.tells_steps) one.name = fmt::format("client-{}", lives_.size() + 1);
     job_.worker.client = lives_.size();
@@ -203,4 +201,4 @@ void OwnClients::tell(StoryLine line) {
     story_.push_back(std::move(line));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -15,12 +15,11 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Starts the servers, and returns how clients reach them. Throws Refusal, also if `stop` returns
 /// true.
-live::Access start_service(HostedEngine& engine, const Setup& setup,
-                           const std::function<bool()>& stop);
+Access start_service(HostedEngine& engine, const Setup& setup, const std::function<bool()>& stop);
 
 /// Lockstep's own clients and their store, as guests of an engine. Times are those of the engine.
 class OwnClients final : public Cast {
@@ -34,15 +33,15 @@ public:
 
     /// Starts them. The servers must be ready. `job` has all that the clients share. Clients that
     /// tell their steps have the names of plans. Others are numbered: client-1, client-2, ...
-    OwnClients(HostedEngine& engine, live::GuestJob job, std::size_t count);
+    OwnClients(HostedEngine& engine, GuestJob job, std::size_t count);
 
     /// Returns what the clients have reported. A `player` hears of it, too, for its triggers.
     /// Throws Refusal if a process has ended that no fault has hit.
-    std::vector<live::ClientNews> listen(FaultPlayer* player);
+    std::vector<ClientNews> listen(FaultPlayer* player);
     /// Lets the clients finish for at most so long, and then kills them and the store.
     void finish(Duration longest);
     /// Merges the clients' files in the engine's folder with the faults into one history.
-    void write_history(const std::filesystem::path& folder, std::vector<live::FaultSpan> faults,
+    void write_history(const std::filesystem::path& folder, std::vector<FaultSpan> faults,
                        const std::string& path, std::int64_t drift_ppm = 0) const;
 
     Host& host(std::size_t client) const { return *clients_.at(client).host; }
@@ -62,7 +61,7 @@ public:
     /// The longest that the service has granted. Zero until a client has told it.
     Duration lease() const { return lease_; }
     const std::string& server_error() const { return server_error_; }
-    /// In the order of live::ClientNews::client.
+    /// In the order of ClientNews::client.
     const std::vector<Life>& lives() const { return lives_; }
     const std::vector<StoryLine>& story() const { return story_; }
     /// Subtract this from a time in the clients' history to get the engine's time.
@@ -81,10 +80,10 @@ private:
 
     void start_guest(Client& guest);
     void watch_guest(const Client& guest);
-    void hear(std::size_t client, const live::ClientNews& news, FaultPlayer* player);
+    void hear(std::size_t client, const ClientNews& news, FaultPlayer* player);
 
     HostedEngine& engine_;
-    live::GuestJob job_;
+    GuestJob job_;
     Client store_;
     std::vector<Client> clients_;
     std::vector<Life> lives_;
@@ -97,4 +96,4 @@ private:
     std::string server_error_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

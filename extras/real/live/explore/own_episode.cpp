@@ -20,7 +20,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 template <class Value>
@@ -42,13 +42,13 @@ std::unique_ptr<SimulatedEngine> own_engine(const Subject& subject, std::uint64_
 }
 
 /// Starts the servers.
-live::GuestJob clients_job(const Subject& subject, SimulatedEngine& engine, std::uint64_t seed,
-                           Duration longest_work) try {
-    live::TestOptions options = subject.own.value_or(live::TestOptions());
+GuestJob clients_job(const Subject& subject, SimulatedEngine& engine, std::uint64_t seed,
+                     Duration longest_work) try {
+    TestOptions options = subject.own.value_or(TestOptions());
     // Each question costs processor time, and a waiter that asks more often finds nothing more.
     options.lock.poll_every = std::min(subject.setup.lease / 10, seconds(1));
     options.lock.longest_wait = longest_work;
-    live::Access access = start_service(engine, subject.setup, [] { return false; });
+    Access access = start_service(engine, subject.setup, [] { return false; });
     return {subject.own_service,
             std::move(access),
             {.lock = options.lock,
@@ -90,8 +90,8 @@ public:
         // A broken promise often is the reason why the lock is stuck, or why a server ends.
         if (auto worse = worst_promise(report); worse && !(broken && is_known(*worse)))
             broken = std::move(worse);
-        const live::PrivateFiles timeline;
-        if (files_.has_timeline) live::write_timeline(history_path(), report);
+        const PrivateFiles timeline;
+        if (files_.has_timeline) write_timeline(history_path(), report);
         return result_of(broken, report);
     }
 
@@ -154,7 +154,7 @@ private:
     BrokenPromise stuck(const char* text, Duration patience) const {
         const std::string& error = clients_.server_error();
         return {"stuck",
-                {Outcome::Stuck, fmt::format(fmt::runtime(text), harness::span_text(patience)),
+                {Outcome::Stuck, fmt::format(fmt::runtime(text), text::span_text(patience)),
                  error.empty() ? "" : "The last error from a server: " + error},
                 engine_->now()};
     }
@@ -181,17 +181,17 @@ private:
     std::string history_path() const { return files_.stem + ".jsonl"; }
 
     history::HistoryReport judged_history() const {
-        std::vector<live::FaultSpan> spans;
+        std::vector<FaultSpan> spans;
         for (const PlayedFault& one : played()) {
-            std::string name = name_of(one.target);
+            std::string name = real::name_of(one.target);
             for (const OwnClients::Life& life : clients_.lives())
                 if (one.target == Party{false, life.client} && life.began <= one.from)
                     name = life.name;
             spans.push_back({name, std::string(to_string(one.fault.kind)), one.from, one.to});
         }
-        const live::PrivateFiles history;
+        const PrivateFiles history;
         clients_.write_history(files_.folder, std::move(spans), history_path(), drift());
-        return or_refusal(live::judge_history(history_path()));
+        return or_refusal(judge_history(history_path()));
     }
 
     /// Its time is that of the engine.
@@ -201,7 +201,7 @@ private:
             if (other && (!worst || (is_known(*worst) && !is_known(*other))))
                 worst = std::move(other);
         };
-        const live::StoreLog store = live::read_store_log(files_.folder / live::guest_store_log);
+        const StoreLog store = read_store_log(files_.folder / guest_store_log);
         if (store.lost_at)
             add(BrokenPromise{"FENCE-2",
                               {Outcome::ToldLate, "the store's log shows a lost update"},
@@ -217,12 +217,12 @@ private:
         std::vector<std::string> paths;
         paths.reserve(subject_.setup.servers());
         for (std::size_t i = 0; i < subject_.setup.servers(); ++i)
-            paths.push_back(files_.folder / name_of(Party{true, i}) / "events");
-        auto worst = worst_of(or_refusal(live::judge_events(paths)), subject_.known);
+            paths.push_back(files_.folder / real::name_of(Party{true, i}) / "events");
+        auto worst = worst_of(or_refusal(history::judge_events(paths)), subject_.known);
         if (!worst) return worst;
         for (std::size_t i = 0; i < paths.size(); ++i)
-            (void)live::copy_bytes(
-                paths[i], fmt::format("{}.{}.events", files_.stem, name_of(Party{true, i})));
+            (void)copy_bytes(
+                paths[i], fmt::format("{}.{}.events", files_.stem, real::name_of(Party{true, i})));
         return worst;
     }
 
@@ -287,14 +287,14 @@ Subject own_surveyed(const Subject& subject, const EpisodeFiles& files) {
         if (engine->now() >= give_up)
             throw Refusal(
                 fmt::format("no client got the lock and wrote within {}, without any fault. {}",
-                            harness::span_text(subject.setup.patience), clients.server_error()) +
+                            text::span_text(subject.setup.patience), clients.server_error()) +
                 lacks_text(engine->world()));
         engine->wait_until(give_up);
     }
     Subject known = subject;
     known.setup.lease = std::max(subject.setup.ttl, clients.lease());
     known.setup.patience +=
-        live::longest_recovery(known.setup.lease) - live::longest_recovery(subject.setup.lease);
+        longest_recovery(known.setup.lease) - longest_recovery(subject.setup.lease);
     return known;
 }
 
@@ -303,4 +303,4 @@ EpisodeResult play_own_episode(const Subject& subject, const Episode& episode,
     return OwnEpisode(subject, episode, files).play();
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

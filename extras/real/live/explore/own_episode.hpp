@@ -6,11 +6,11 @@
 #include <string>
 
 /// What the functions of episode.hpp do if Subject::own is given.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// `server` is the user's choice of the server program, or empty.
-Result<Subject> own_subject_of(const live::Service& service, const std::string& server,
-                               const live::TestOptions& options);
+Result<Subject> own_subject_of(const Service& service, const std::string& server,
+                               const TestOptions& options);
 
 /// Throws Refusal.
 Subject own_surveyed(const Subject& subject, const EpisodeFiles& files);
@@ -25,4 +25,4 @@ std::string why_own_cannot_play(const Subject& subject, const Episode& episode);
 EpisodeResult play_own_episode(const Subject& subject, const Episode& episode,
                                const EpisodeFiles& files);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

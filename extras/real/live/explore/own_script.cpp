@@ -8,14 +8,14 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Times are those of the engine.
 class OwnScript {
 public:
-    OwnScript(HostedEngine& engine, const live::Service& service, const live::GuestJob& job,
-              const live::TestOptions& options, const std::filesystem::path& folder,
+    OwnScript(HostedEngine& engine, const Service& service, const GuestJob& job,
+              const TestOptions& options, const std::filesystem::path& folder,
               const std::function<bool()>& stop)
         : engine_(engine),
           service_(service),
@@ -26,9 +26,9 @@ public:
           gate_(world_),
           clients_(engine, job, options.clients) {}
 
-    live::Observation follow() {
-        live::Observation seen;
-        live::TestResult& result = seen.result;
+    Observation follow() {
+        Observation seen;
+        TestResult& result = seen.result;
         try {
             disturb();
             result.last_idle = end_idle(now());
@@ -39,12 +39,12 @@ public:
         }
         write_history();
         result.history = history_;
-        result.store_log = world_ / live::guest_store_log;
+        result.store_log = world_ / guest_store_log;
         result.options = used();
         result.longest_idle = longest_idle_;
         result.server_error = clients_.server_error();
         result.faults = faults_;
-        for (live::InjectedFault& fault : result.faults) {
+        for (InjectedFault& fault : result.faults) {
             fault.from += clients_.clock_offset();
             if (fault.to != never) fault.to += clients_.clock_offset();
         }
@@ -52,14 +52,14 @@ public:
     }
 
 private:
-    using Kind = live::FaultKind;
+    using Kind = FaultKind;
 
     Time now() const { return engine_.now(); }
 
     /// Causes one fault after another until the time is over. With careless clients, ends when a
     /// promise has broken.
     void disturb() {
-        const Duration rest = live::time_between_faults;
+        const Duration rest = time_between_faults;
         idle_since_ = now();
         const Time end = now() + options_.run_for.ns;
         Time next = options_.fault == Kind::None ? end : now() + rest.ns;
@@ -68,7 +68,7 @@ private:
         const auto owes_holder = [&] { return !faults_.empty() && !faults_.back().hit_holder; };
         while (listen_for({std::min(next, end) - now()}) && (now() < end || owes_holder())) {
             const bool last = now() + (used().fault_for + rest).ns >= end;
-            if (!inject(options_.aim == live::Aim::Holder || last)) {
+            if (!inject(options_.aim == Aim::Holder || last)) {
                 if (now() >= end) break;
                 next = now() + milliseconds(100).ns;
                 continue;
@@ -79,16 +79,16 @@ private:
     }
 
     /// Returns the options with the lease that the service granted, and a fault to fit it.
-    live::TestOptions used() const {
-        live::TestOptions options = options_;
+    TestOptions used() const {
+        TestOptions options = options_;
         if (clients_.lease() != Duration{}) options.lock.ttl = clients_.lease();
         return with_strong_fault(options, service_.takeover);
     }
 
     void write_history() const {
-        std::vector<live::FaultSpan> spans;
+        std::vector<FaultSpan> spans;
         spans.reserve(faults_.size());
-        for (const live::InjectedFault& fault : faults_)
+        for (const InjectedFault& fault : faults_)
             spans.push_back({fault.process, name_of(options_.fault), fault.from, fault.to});
         clients_.write_history(world_, std::move(spans), history_);
     }
@@ -96,7 +96,7 @@ private:
     /// True if the history so far shows a broken promise.
     bool has_broken() const {
         write_history();
-        const auto report = live::judge_history(history_);
+        const auto report = judge_history(history_);
         return report && report.value().any(history::State::Violated);
     }
 
@@ -107,13 +107,12 @@ private:
         return idle;
     }
 
-    void hear(const live::ClientNews& news) {
-        if (news.kind == live::ClientNews::Kind::Waits)
-            holder_ = clients_.lives()[news.client].client;
-        if (news.kind != live::ClientNews::Kind::Wrote) return;
+    void hear(const ClientNews& news) {
+        if (news.kind == ClientNews::Kind::Waits) holder_ = clients_.lives()[news.client].client;
+        if (news.kind != ClientNews::Kind::Wrote) return;
         end_idle(news.time);
         if (faults_.empty()) return;
-        live::InjectedFault& fault = faults_.back();
+        InjectedFault& fault = faults_.back();
         if (news.granted > fault.to) fault.recovered = true;
         if (news.granted > fault.from && news.time < fault.to) fault.others_wrote = true;
     }
@@ -124,7 +123,7 @@ private:
         while (!stop_() && !(is_done && is_done())) {
             if (now() >= end) return true;
             engine_.wait_until(std::min(end, now() + milliseconds(20).ns));
-            for (const live::ClientNews& news : clients_.listen(nullptr)) hear(news);
+            for (const ClientNews& news : clients_.listen(nullptr)) hear(news);
         }
         return false;
     }
@@ -133,8 +132,7 @@ private:
     bool await_recovery() {
         constexpr Duration aftermath = seconds(1);  // what a fault causes often comes later
         if (!listen_for(aftermath) || (!options_.lock.careful && has_broken())) return false;
-        listen_for(live::longest_recovery(used().lock.ttl),
-                   [&] { return faults_.back().recovered; });
+        listen_for(longest_recovery(used().lock.ttl), [&] { return faults_.back().recovered; });
         return faults_.back().recovered;
     }
 
@@ -147,8 +145,7 @@ private:
         holder_.reset();
         if (needs_holder) {
             gate_.close();
-            listen_for(live::longest_recovery(used().lock.ttl),
-                       [&] { return holder_.has_value(); });
+            listen_for(longest_recovery(used().lock.ttl), [&] { return holder_.has_value(); });
         }
         if (!needs_holder || holder_)
             at_client ? hit({false, holder_.value_or(before % options_.clients)}) : hit_server();
@@ -167,7 +164,7 @@ private:
             });
         if (!leader || stop_()) return;
         const std::size_t other = *leader == 0 && teamwork != Teamwork::Alone ? 1 : 0;
-        hit({true, options_.aim == live::Aim::Leader ? *leader : other});
+        hit({true, options_.aim == Aim::Leader ? *leader : other});
         if (!holder_) return;
         // The holder works on until the service has had the chance to grant the lock to another.
         // An acquire that timed out during the fault may block the lock for one more lease.
@@ -178,9 +175,8 @@ private:
         LOCKSTEP_ASSERT(options_.fault != Kind::None && idle_since_ != never, "after {} faults",
                         faults_.size());
         const Duration length = used().fault_for;
-        const std::string name = victim.is_server
-                                     ? live::node_name(*service_.servers, victim.number)
-                                     : clients_.name(victim.number);
+        const std::string name = victim.is_server ? node_name(*service_.servers, victim.number)
+                                                  : clients_.name(victim.number);
         faults_.push_back({name, now(), never, holder_.has_value()});
         apply(victim, true);
         end_idle(faults_.back().from);
@@ -210,14 +206,14 @@ private:
     }
 
     HostedEngine& engine_;
-    const live::Service& service_;
-    const live::TestOptions& options_;
+    const Service& service_;
+    const TestOptions& options_;
     const std::function<bool()>& stop_;
     const std::filesystem::path world_;
     const std::string history_;
-    const live::WorkGate gate_;
+    const WorkGate gate_;
     OwnClients clients_;
-    std::vector<live::InjectedFault> faults_;
+    std::vector<InjectedFault> faults_;
     std::optional<std::size_t> holder_;  ///< the client that waits at the gate
     Time idle_since_ = 0;                ///< the last write or end of a fault; never during a fault
     Duration longest_idle_{};
@@ -225,22 +221,21 @@ private:
 
 }  // namespace
 
-live::Observation follow_script(HostedEngine& engine, const live::Service& service,
-                                const live::Access& access, const live::TestOptions& options,
-                                const std::filesystem::path& folder,
-                                const std::function<bool()>& stop) {
-    live::GuestJob job{service.name,
-                       access,
-                       {.lock = options.lock, .workload = options.workload, .seed = options.seed},
-                       options.fencing};
+Observation follow_script(HostedEngine& engine, const Service& service, const Access& access,
+                          const TestOptions& options, const std::filesystem::path& folder,
+                          const std::function<bool()>& stop) {
+    GuestJob job{service.name,
+                 access,
+                 {.lock = options.lock, .workload = options.workload, .seed = options.seed},
+                 options.fencing};
     job.worker.gate_after_check =
-        options.lock.careful && options.fault == live::FaultKind::Pause && hits_client(options.aim);
-    live::Observation seen = OwnScript(engine, service, job, options, folder, stop).follow();
+        options.lock.careful && options.fault == FaultKind::Pause && hits_client(options.aim);
+    Observation seen = OwnScript(engine, service, job, options, folder, stop).follow();
     seen.result.version = access.version;
     if (std::string_view(service.name) == "lockstepd")
-        for (const live::Node& node : engine.servers().nodes())
+        for (const Node& node : engine.servers().nodes())
             seen.result.event_files.push_back(node.folder / "events");
     return seen;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

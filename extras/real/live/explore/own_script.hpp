@@ -6,13 +6,12 @@
 #include <filesystem>
 #include <functional>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Starts Lockstep's own clients, and causes the fault of the options again and again. The servers
 /// must be ready. `folder` is that of the engine's ChildRun. Ends early if `stop` returns true.
-live::Observation follow_script(HostedEngine& engine, const live::Service& service,
-                                const live::Access& access, const live::TestOptions& options,
-                                const std::filesystem::path& folder,
-                                const std::function<bool()>& stop);
+Observation follow_script(HostedEngine& engine, const Service& service, const Access& access,
+                          const TestOptions& options, const std::filesystem::path& folder,
+                          const std::function<bool()>& stop);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -12,7 +12,7 @@
 #include <cstdlib>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// By how much the rates of clocks may differ, by the service's own word. Source for lockstepd:
@@ -32,7 +32,7 @@ class LeaderFaults {
 public:
     LeaderFaults(const Subject& subject, Prng random)
         : setup_(subject.setup),
-          takeover_(live::service_named(subject.own_service)->takeover),
+          takeover_(service_named(subject.own_service)->takeover),
           random_(random) {}
 
     sim::FaultPlan plan(Duration length) {
@@ -55,7 +55,7 @@ public:
             // Kill all servers at once. Otherwise a survivor hides it if a server has
             // acknowledged an entry without writing it.
             for (std::size_t i = 0; i < setup_.servers(); ++i) {
-                fault.aim = {sim::Aim::By::Process, name_of(Party{true, i})};
+                fault.aim = {sim::Aim::By::Process, real::name_of(Party{true, i})};
                 plan.push_back(fault);
             }
         }
@@ -90,9 +90,9 @@ private:
 
 }  // namespace
 
-Result<Subject> own_subject_of(const live::Service& service, const std::string& server,
-                               const live::TestOptions& options) {
-    const auto program = live::find_program(*service.servers, server);
+Result<Subject> own_subject_of(const Service& service, const std::string& server,
+                               const TestOptions& options) {
+    const auto program = find_program(*service.servers, server);
     if (!program) return program.error();
     Subject subject{{}, options, service.name};
     Setup& setup = subject.setup;
@@ -100,7 +100,7 @@ Result<Subject> own_subject_of(const live::Service& service, const std::string& 
     setup.server_program = program.value();
     setup.can_shift_clocks = true;
     setup.ttl = setup.lease = options.lock.ttl;
-    setup.patience = live::longest_recovery(setup.lease) + service.takeover;
+    setup.patience = longest_recovery(setup.lease) + service.takeover;
     return subject;
 }
 
@@ -147,4 +147,4 @@ std::string why_own_cannot_play(const Subject& subject, const Episode& episode) 
     return "";
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -9,7 +9,7 @@
 #include <tuple>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 using properties::PropertyId;
@@ -61,7 +61,7 @@ std::optional<BrokenPromise> worst_of(const history::HistoryReport& report,
     return all.worst;
 }
 
-std::optional<BrokenPromise> worst_of(const live::EventVerdict& events,
+std::optional<BrokenPromise> worst_of(const history::EventVerdict& events,
                                       const std::vector<std::string>& known) {
     WorstPromise all(known);
     for (const properties::Report& report : events.reports)
@@ -77,7 +77,7 @@ std::string known_causes(const Subject& subject, const std::string& version,
     if (broken.verdict.outcome == Outcome::ToldLate && subject.own && !subject.own->fencing)
         return "The client had looked at its deadline, and was delayed before it wrote. Only the "
                "store can refuse such writes; leave out --fencing none.";
-    const live::EtcdVersion etcd(version);
+    const EtcdVersion etcd(version);
     if (broken.verdict.outcome == Outcome::Stuck && etcd.expiry_waits_for_wall_clock &&
         std::ranges::any_of(faults, [](const PlayedFault& played) {
             return played.fault.kind == Kind::ClockStep && played.target.is_server;
@@ -116,4 +116,4 @@ std::string known_causes(const Subject& subject, const std::string& version,
     return joined(causes, "\n");
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

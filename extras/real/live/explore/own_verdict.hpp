@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// The failure of an episode with Lockstep's own clients.
 struct BrokenPromise {
@@ -22,7 +22,7 @@ struct BrokenPromise {
 /// guests' clocks. The known kinds (see Subject) come last, so that they hide no other.
 std::optional<BrokenPromise> worst_of(const history::HistoryReport& report,
                                       const std::vector<std::string>& known);
-std::optional<BrokenPromise> worst_of(const live::EventVerdict& events,
+std::optional<BrokenPromise> worst_of(const history::EventVerdict& events,
                                       const std::vector<std::string>& known);
 
 /// Names the known bugs and limits of the service that fit a failure and the faults before it, one
@@ -30,4 +30,4 @@ std::optional<BrokenPromise> worst_of(const live::EventVerdict& events,
 std::string known_causes(const Subject& subject, const std::string& version,
                          const BrokenPromise& broken, const std::vector<PlayedFault>& faults);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

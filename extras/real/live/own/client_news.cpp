@@ -8,7 +8,7 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 void ClientNews::send(int pipe) const {
     if (::write(pipe, this, sizeof *this) != sizeof *this)
@@ -34,4 +34,4 @@ void WorkGate::wait_until_open() const {
     while (std::filesystem::exists(taken_)) sleep_for(milliseconds(5));
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <filesystem>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 /// What a client tells the test through a pipe. Small enough to be written in one piece.
 struct ClientNews {
@@ -57,4 +57,4 @@ private:
     std::filesystem::path taken_;
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -19,7 +19,7 @@
 
 #include <algorithm>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
 using nlohmann::json;
@@ -257,12 +257,12 @@ RemoteFactory etcd_factory() {
     return factory_of<Etcd>();
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live
 
 #else
 #include "extras/real/live/own/service.hpp"
 
-lockstep::live::RemoteFactory lockstep::live::etcd_factory() {
+lockstep::real::live::RemoteFactory lockstep::real::live::etcd_factory() {
     return {};
 }
 #endif

@@ -10,7 +10,7 @@
 #include <stdexcept>
 #include <tuple>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 static auto members_of(Access& one) {
     auto& [endpoints, prefix, user, password, authority, certificate, key, least_timeout, version] =
@@ -69,4 +69,4 @@ int run_guest() try {
     return 1;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

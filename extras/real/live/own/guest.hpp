@@ -7,7 +7,7 @@
 #include <string_view>
 
 /// This program as a client or as the store of a test, in real time or in a sandbox.
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 /// `lockstep --live-guest NAME` runs as the client or store of that name.
 inline constexpr std::string_view guest_option = "--live-guest";
@@ -27,4 +27,4 @@ posix::Launch guest_launch(const GuestJob& job);
 /// Returns the exit code. That is 1 if the machine has failed it, as with a full disk.
 int run_guest();
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -7,7 +7,7 @@
 #include <new>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
 std::size_t append_to_string(char* data, std::size_t one, std::size_t count, void* text) {
@@ -47,7 +47,7 @@ HttpAnswer Http::call(const char* method, const std::string& url, const std::str
         curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer.status);
     else
         answer.problem = curl_easy_strerror(code);
-    if (code == CURLE_OPERATION_TIMEDOUT) answer.problem += " after " + harness::span_text(timeout);
+    if (code == CURLE_OPERATION_TIMEDOUT) answer.problem += " after " + text::span_text(timeout);
     return answer;
 }
 
@@ -58,5 +58,5 @@ std::string Http::escaped(const std::string& text) const {
     return encoded.get();
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live
 #endif

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 struct HttpAnswer {
     long status = 0;  ///< zero: no whole answer came
@@ -30,4 +30,4 @@ private:
     std::unique_ptr<void, void (*)(void*)> curl_;
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -1,6 +1,6 @@
 #include "extras/real/live/own/linkage.hpp"
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 bool clients_are_elsewhere() {
 #ifdef LOCKSTEP_CLIENTS_ELSEWHERE
@@ -10,4 +10,4 @@ bool clients_are_elsewhere() {
 #endif
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

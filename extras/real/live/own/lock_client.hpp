@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 /// What became of a call, as in a history: it was carried out, it was refused, or nobody knows.
 enum class Answer : std::uint8_t { Ok, No, Unknown };
@@ -50,4 +50,4 @@ public:
     virtual std::string take_error() { return ""; }
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

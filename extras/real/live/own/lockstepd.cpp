@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
 constexpr long status_done = 200;
@@ -181,10 +181,10 @@ RemoteFactory lockstepd_factory() {
     return factory_of<Lockstepd>();
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live
 
 #else
-lockstep::live::RemoteFactory lockstep::live::lockstepd_factory() {
+lockstep::real::live::RemoteFactory lockstep::real::live::lockstepd_factory() {
     return {};
 }
 #endif

@@ -14,12 +14,12 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 std::optional<Error> merge_history(const std::vector<std::filesystem::path>& clients,
                                    const std::vector<FaultSpan>& faults, const std::string& path,
                                    std::int64_t drift_ppm) {
-    using history::JsonObject;
+    using text::JsonObject;
     std::vector<std::pair<std::int64_t, std::string>> lines;
     for (const std::filesystem::path& client : clients) {
         std::ifstream file(client);
@@ -65,7 +65,7 @@ std::string write_timeline(const std::string& history, const history::HistoryRep
     std::FILE* const file = std::fopen(history.c_str(), "re");
     if (file == nullptr) return "";
     const auto page = history::timeline_page({{::fileno(file), history}}, report,
-                                             "lockstep check " + harness::shell_path(history));
+                                             "lockstep check " + text::shell_path(history));
     std::fclose(file);
     std::string path = std::filesystem::path(history).replace_extension("html");
     if (!page || posix::write_whole(path, page.value())) return "";
@@ -78,4 +78,4 @@ std::optional<Error> copy_bytes(const std::filesystem::path& from, const std::st
     return posix::write_whole(to, std::string(std::istreambuf_iterator<char>(source), {}));
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -10,7 +10,7 @@
 #include <vector>
 
 /// The history of a test with Lockstep's own clients.
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 struct FaultSpan {
     std::string process;
@@ -32,4 +32,4 @@ std::string write_timeline(const std::string& history, const history::HistoryRep
 /// Unlike std::filesystem::copy_file, this also writes to a device or a pipe.
 std::optional<Error> copy_bytes(const std::filesystem::path& from, const std::string& to);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
 using Reply = std::unique_ptr<redisReply, void (*)(void*)>;
@@ -231,15 +231,15 @@ RemoteFactory redis_failover_factory() {
     return factory_of<Redis, true>();
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live
 
 #else
 #include "extras/real/live/own/service.hpp"
 
-lockstep::live::RemoteFactory lockstep::live::redis_factory() {
+lockstep::real::live::RemoteFactory lockstep::real::live::redis_factory() {
     return {};
 }
-lockstep::live::RemoteFactory lockstep::live::redis_failover_factory() {
+lockstep::real::live::RemoteFactory lockstep::real::live::redis_failover_factory() {
     return {};
 }
 #endif

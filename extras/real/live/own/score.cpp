@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 using properties::PropertyId;
 
@@ -93,4 +93,4 @@ std::string Score::agreement() const {
                                        : fmt::format("say something else in {}", disagreed_));
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 /// How often each promise broke in several runs. Real servers behave differently in each run.
 class Score {
@@ -41,4 +41,4 @@ private:
     std::map<properties::PropertyId, std::uint64_t> broken_;
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

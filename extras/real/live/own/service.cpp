@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 std::optional<Error> Remote::await_answer(const std::function<bool()>& stop, Duration patience) {
     const std::int64_t give_up = now_ns() + patience.ns;
@@ -40,4 +40,4 @@ const std::vector<Service>& services() {
     return all;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 /// How the clients use a lock.
 struct LockOptions {
@@ -104,4 +104,4 @@ RemoteFactory redis_factory();
 RemoteFactory redis_failover_factory();
 RemoteFactory zookeeper_factory();
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 namespace {
 
@@ -45,8 +45,8 @@ std::string why_too_weak(const TestResult& result, Duration takeover) {
         return "";
     const auto too_short = [&](const char* option, Duration found, Duration needed) {
         return fmt::format("a {} of {} is too short to test a lease of {}; use {} {} or more",
-                           name_of(options.fault), harness::span_text(found),
-                           harness::span_text(options.lock.ttl), option, option_value(needed));
+                           name_of(options.fault), text::span_text(found),
+                           text::span_text(options.lock.ttl), option, option_value(needed));
     };
     if (const Duration needed = shortest_fault(options, takeover); options.fault_for < needed)
         return too_short("--fault-for", options.fault_for, needed);
@@ -89,9 +89,9 @@ std::string why_inconclusive(const TestResult& result, Duration takeover) {
         return "no client got the lock and wrote after the last fault";
     if (result.last_idle > result.options.lock.ttl * 2 + takeover + seconds(2))
         return fmt::format("no client wrote in the last {} of the test",
-                           harness::span_text(result.last_idle));
+                           text::span_text(result.last_idle));
     if (result.options.fault == FaultKind::None) return "";
     return result.faults.empty() ? "no fault was injected" : why_too_weak(result, takeover);
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

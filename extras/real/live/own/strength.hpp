@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 // How strong a fault must be to do harm, and whether a test could have failed. `takeover` is
 // Service::takeover.
@@ -19,4 +19,4 @@ Duration longest_recovery(Duration lease);
 /// empty string if the test could have failed.
 std::string why_inconclusive(const TestResult& result, Duration takeover);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

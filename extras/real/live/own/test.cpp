@@ -1,6 +1,6 @@
 #include "extras/real/live/own/test.hpp"
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 bool hits_client(Aim aim) {
     return aim == Aim::Holder || aim == Aim::Client;
@@ -40,4 +40,4 @@ std::string name_of(FaultKind fault) {
     return "";
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

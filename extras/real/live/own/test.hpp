@@ -13,7 +13,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 enum class FaultKind : std::uint8_t {
     None,
@@ -96,7 +96,7 @@ struct TestResult {
     Duration last_idle{};
     std::string server_error = {};  ///< the last error text that a server sent to a client
     std::vector<std::string> event_files = {};  ///< the servers' own events, beside the history
-    std::optional<EventVerdict> events = {};    ///< if there are such files
+    std::optional<history::EventVerdict> events = {};  ///< if there are such files
     std::optional<SandboxRun> sandbox = {};
 };
 
@@ -137,4 +137,4 @@ std::string name_of(Aim aim);
 /// One sentence: what happened, and who is responsible.
 std::string headline(const TestResult& result);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

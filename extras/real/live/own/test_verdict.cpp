@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
 bool violated(const history::HistoryReport& report, properties::PropertyId id) {
@@ -88,7 +88,7 @@ Result<TestResult> conclude(const Service& service, Observation observation, Tes
     result.culprit = culprit_of(result.report, result.options.lock.careful);
     if (!event_files) return event_files.error();
     if (!event_files.value().empty()) {
-        auto verdict = judge_events(event_files.value());
+        auto verdict = history::judge_events(event_files.value());
         if (!verdict) return verdict.error();
         if (verdict.value().is_violated()) result.culprit = Culprit::Service;
         result.event_files = event_files.value();
@@ -129,4 +129,4 @@ std::string headline(const TestResult& result) {
     return "";
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

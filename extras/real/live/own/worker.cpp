@@ -20,10 +20,10 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
-using history::JsonObject;
+using text::JsonObject;
 
 /// `cron`: from one job to the next.
 constexpr Duration tick = milliseconds(500);
@@ -386,4 +386,4 @@ int work(Remote& service, const WorkerOptions& options) {
     return Worker(service, options).run();
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 /// What clients do while they have the lock. The simulator has workloads with these names, too.
 enum class Workload : std::uint8_t {
@@ -40,4 +40,4 @@ std::string history_file(std::size_t client);
 /// A client process. Records each call, and prints ClientNews. Ends after SIGTERM.
 int work(Remote& service, const WorkerOptions& options);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -17,7 +17,7 @@
 #include <utility>
 #include <zookeeper/zookeeper.h>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
 /// The data of nodes that a test has made, so that no other nodes are deleted.
@@ -259,12 +259,12 @@ RemoteFactory zookeeper_factory() {
     return factory_of<ZooKeeper>();
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live
 
 #else
 #include "extras/real/live/own/service.hpp"
 
-lockstep::live::RemoteFactory lockstep::live::zookeeper_factory() {
+lockstep::real::live::RemoteFactory lockstep::real::live::zookeeper_factory() {
     return {};
 }
 #endif

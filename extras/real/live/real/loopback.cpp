@@ -19,7 +19,7 @@
 #include <sys/xattr.h>
 #include <system_error>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 constexpr int socket_flags = SOCK_CLOEXEC | SOCK_NONBLOCK;
@@ -171,4 +171,4 @@ bool Poller::is_ready(const Descriptor& descriptor) const {
     });
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -11,7 +11,7 @@
 #include <vector>
 
 /// TCP sockets on 127.0.0.1. None of them blocks.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 using posix::Descriptor;
 
@@ -56,4 +56,4 @@ private:
     std::vector<pollfd> watched_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -25,7 +25,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
 /// The machines are 10.0.0.1, 10.0.0.2 and so on. Nothing else can be reached from there.
@@ -230,4 +230,4 @@ void Network::check() {
     LOCKSTEP_ASSERT(is_routed, "the router has ended with status {}", router_.status());
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 
 /// Returns the reason why network namespaces cannot be made here, or "" if they can.
 std::string why_no_networks();
@@ -45,4 +45,4 @@ private:
     Child router_;
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

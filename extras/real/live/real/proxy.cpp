@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 constexpr std::array both_directions{Direction::Request, Direction::Reply};
@@ -108,7 +108,7 @@ void Proxy::receive(Link& link, Direction direction) {
     if (direction == Direction::Reply && link.server >= first_announcer_) put_in_own_ports(bytes);
     flow.waiting += bytes;
     const std::optional<Trap> trap =
-        count({link.number, link.server, direction, bytes.size(), live::now_ns()});
+        count({link.number, link.server, direction, bytes.size(), now_ns()});
     if (trap && trap->loses)
         tear_down(link);
     else if (trap)
@@ -167,4 +167,4 @@ void Proxy::abandon() {
     }
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// The line of one real client. It listens on one port for each server.
 class Proxy final : public CountingLine {
@@ -66,4 +66,4 @@ private:
     std::uint64_t links_made_ = 0;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

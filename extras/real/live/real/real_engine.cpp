@@ -13,7 +13,7 @@
 #include <deque>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 class RealEngine final : public HostedEngine {
@@ -23,7 +23,7 @@ public:
         : setup_(setup),
           folder_(std::move(folder)),
           network_(own_clients == 0 ? 0 : machine_of({false, own_clients})),
-          transcript_(live::private_file(log), setup.secrets(), live::now_ns),
+          transcript_(private_file(log), setup.secrets(), now_ns),
           // A server without SO_REUSEADDR can use neither a reserved port nor its former one.
           servers_(setup, transcript_, [] { return reserve_port().number; }) {
         std::filesystem::create_directories(folder_ / "shared");
@@ -32,14 +32,14 @@ public:
             setup.server != nullptr && setup.server->expiry == Expiry::Connection;
         for (std::size_t i = 0; i < setup.servers(); ++i) {
             const std::size_t machine = machine_of({true, i});
-            live::Node node{network_.address(machine), {}, folder_ / server_name(setup, i)};
+            Node node{network_.address(machine), {}, folder_ / server_name(setup, i)};
             for (std::uint16_t& port : node.ports)
                 port = reserved_.emplace_back(reserve_port()).number;
             servers_.add(node, hosts_.emplace_back(network_, machine, ends_gently));
         }
     }
 
-    Time now() const override { return live::now_ns(); }
+    Time now() const override { return now_ns(); }
     Transcript& transcript() override { return transcript_; }
 
     std::vector<Heard> wait_until(Time time) override {
@@ -67,8 +67,8 @@ public:
         LOCKSTEP_ASSERT(network_.is_shared(), "a proxy reaches only 127.0.0.1");
         auto proxy = std::make_unique<Proxy>(
             servers_.ports(),
-            setup_.teamwork() == Teamwork::Failover ? live::first_sentinel : setup_.servers());
-        std::vector<live::Node> entrances;
+            setup_.teamwork() == Teamwork::Failover ? first_sentinel : setup_.servers());
+        std::vector<Node> entrances;
         entrances.reserve(setup_.servers());
         for (std::size_t i = 0; i < setup_.servers(); ++i)
             entrances.push_back({loopback_host, {proxy->port(i)}});
@@ -128,7 +128,7 @@ private:
 
     const Setup& setup_;
     const std::filesystem::path folder_;
-    live::Network network_;
+    Network network_;
     Transcript transcript_;
     std::vector<Port> reserved_;  ///< so that nobody takes the ports during a restart
     std::deque<RealHost> hosts_;  ///< of the servers and of add_own_host()
@@ -145,4 +145,4 @@ std::unique_ptr<HostedEngine> make_real_engine(const Setup& setup,
     return std::make_unique<RealEngine>(setup, folder, log, own_clients);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

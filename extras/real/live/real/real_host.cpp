@@ -15,7 +15,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 void never_wait_for(const Descriptor& descriptor) {
@@ -88,7 +88,7 @@ private:
     pid_t peer_;  ///< zero for TCP
 };
 
-RealHost::RealHost(const live::Network& network, std::size_t machine, bool ends_gently)
+RealHost::RealHost(const Network& network, std::size_t machine, bool ends_gently)
     : network_(network), machine_(machine), ends_gently_(ends_gently) {
     never_wait_for(input_.writer);
     never_wait_for(output_.reader);
@@ -101,7 +101,7 @@ RealHost::~RealHost() {
     for (const auto& [id, program] : programs_) program.signal(SIGQUIT);
     const Time give_up = now() + seconds(10).ns;
     for (auto& [id, program] : programs_)
-        while (program.is_running() && now() < give_up) live::sleep_for(milliseconds(5));
+        while (program.is_running() && now() < give_up) sleep_for(milliseconds(5));
 }
 
 void RealHost::watch(Poller& poller) const {
@@ -122,7 +122,7 @@ std::vector<pid_t> RealHost::processes() const {
 }
 
 Time RealHost::now() const {
-    return live::now_ns();
+    return now_ns();
 }
 
 pid_t RealHost::start(const posix::Launch& launch, Wiring wiring) {
@@ -172,7 +172,7 @@ void RealHost::clear() {
     programs_.clear();
     const Time give_up = now() + seconds(5).ns;
     for (const pid_t process : old)
-        while (posix::parent_of(process) != 0 && now() < give_up) live::sleep_for(milliseconds(1));
+        while (posix::parent_of(process) != 0 && now() < give_up) sleep_for(milliseconds(1));
 }
 
 void RealHost::kill(pid_t process, int signal) {
@@ -203,7 +203,7 @@ std::unique_ptr<Stream> RealHost::connect(std::uint16_t port) {
 }
 
 void RealHost::listen(const std::filesystem::path& socket) {
-    auto listener = live::listen_at(socket);
+    auto listener = listen_at(socket);
     if (!listener) throw Refusal(listener.error().file + ": " + listener.error().message);
     listener_ = std::move(listener).value();
     never_wait_for(listener_);
@@ -218,4 +218,4 @@ std::unique_ptr<Stream> RealHost::accept() {
     return std::make_unique<Socket>(*this, std::move(socket), peer.pid);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -10,13 +10,13 @@
 #include <set>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Processes of this machine, in real time.
 class RealHost final : public Host {
 public:
     /// With `ends_gently`, the destructor first asks the programs to end (SIGQUIT).
-    RealHost(const live::Network& network, std::size_t machine, bool ends_gently = false);
+    RealHost(const Network& network, std::size_t machine, bool ends_gently = false);
     ~RealHost() override;
     RealHost(const RealHost&) = delete;
     RealHost& operator=(const RealHost&) = delete;
@@ -44,7 +44,7 @@ public:
 private:
     class Socket;
 
-    const live::Network& network_;
+    const Network& network_;
     const std::size_t machine_;
     const bool ends_gently_;
     posix::Pipe input_;
@@ -55,4 +55,4 @@ private:
     std::map<pid_t, posix::Child> programs_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <system_error>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Python 3.11 sleeps until a time of the monotonic clock, which libfaketime 0.9.10 refuses.
@@ -84,4 +84,4 @@ std::string why_not_shifted(const std::vector<pid_t>& processes) {
     return "";
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Shifts the wall clock of a client with libfaketime. Its monotonic clock stays right.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Returns the path of the library, or nothing if it is not installed.
 std::optional<std::string> find_libfaketime();
@@ -20,4 +20,4 @@ std::vector<std::string> wrong_clock_variables(Duration ahead, const std::filesy
 /// Says why one of these running processes reads the right time. Empty if none does.
 std::string why_not_shifted(const std::vector<pid_t>& processes);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Formats 2 and 3 only added keys, and format 4 added nothing for this tool.
@@ -90,7 +90,7 @@ Repro::Variant EpisodeRepro::play_variant(const Workers& workers, std::int64_t n
     if (number <= shifts && !other.faults.empty()) {
         other.length += shift;
         for (sim::Fault& fault : other.faults) fault.start += shift;
-        change = fmt::format("all faults {} later", harness::span_text(shift));
+        change = fmt::format("all faults {} later", text::span_text(shift));
     } else if (number > similar_runs) {
         other = drawn_episode(subject,
                               other.seed + static_cast<std::uint64_t>(number - similar_runs - 1));
@@ -103,7 +103,7 @@ Repro::Variant EpisodeRepro::play_variant(const Workers& workers, std::int64_t n
 }
 
 void EpisodeRepro::explain(Finding& finding, const Workers& workers,
-                           const harness::ShrinkOptions* shrinking) {
+                           const repro::ShrinkOptions* shrinking) {
     const Runner runner{subject, workers};
     if (shrinking != nullptr) {
         ShrunkEpisode shrunk = shrink_episode(runner, {episode, finding.played.result}, *shrinking);
@@ -114,7 +114,7 @@ void EpisodeRepro::explain(Finding& finding, const Workers& workers,
             const bool is_shut_down = episode.shuts_down &&
                                       fault.kind == sim::FaultKind::CrashKill &&
                                       !aims_at_server(fault, subject.setup);
-            finding.faults.push_back(fmt::format("from {}: {}{}", harness::span_text(fault.start),
+            finding.faults.push_back(fmt::format("from {}: {}{}", text::span_text(fault.start),
                                                  fault.label(),
                                                  is_shut_down ? ", by SIGTERM" : ""));
         }
@@ -133,8 +133,8 @@ Result<bool> EpisodeRepro::survey(const Workers& workers) {
     const auto fresh = subject_of(options);
     if (!fresh) return fresh.error();
     const Setup before = std::exchange(subject, fresh.value()).setup;
-    if (auto error = adapter::survey(subject, workers)) return *std::move(error);
+    if (auto error = live::survey(subject, workers)) return *std::move(error);
     return subject.setup.lease != before.lease || subject.setup.hand_over != before.hand_over;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

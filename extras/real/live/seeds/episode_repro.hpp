@@ -3,7 +3,7 @@
 #include "extras/real/episodes/repro.hpp"
 #include "extras/real/live/seeds/subject_options.hpp"
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// The repro of `lockstep live`.
 struct EpisodeRepro final : Repro {
@@ -20,7 +20,7 @@ struct EpisodeRepro final : Repro {
     std::optional<Played> play(const Workers& workers, const KeptFiles& kept) const override;
     Variant play_variant(const Workers& workers, std::int64_t number) const override;
     void explain(Finding& finding, const Workers& workers,
-                 const harness::ShrinkOptions* shrinking) override;
+                 const repro::ShrinkOptions* shrinking) override;
     std::string why_idle(const EpisodeResult& result) const override;
     Result<bool> survey(const Workers& workers) override;
     bool expects(std::string_view failure) const override { return subject.knows(failure); }
@@ -30,4 +30,4 @@ struct EpisodeRepro final : Repro {
     Episode episode;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

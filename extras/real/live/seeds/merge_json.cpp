@@ -1,6 +1,6 @@
 #include "extras/real/live/seeds/merge_json.hpp"
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 void add_seeds(SeedsReport& report, ShardValue json) {
@@ -8,7 +8,7 @@ void add_seeds(SeedsReport& report, ShardValue json) {
     report.all_seeds = report.seeds = {whole["first_seed"].number(), whole["seeds"].number()};
     report.subject.known = whole["expect"].texts();
     Setup& setup = report.subject.setup;
-    if (whole["has_servers"].truth() == false) setup.server = live::server_kind("file");
+    if (whole["has_servers"].truth() == false) setup.server = server_kind("file");
     setup.is_wrapper = json.has("wrapper");
     if (!setup.is_wrapper && !json.has("adapter")) report.subject.own.emplace();
     setup.ttl = json["ttl_ns"].span();
@@ -30,4 +30,4 @@ Result<SeedsReport> merged_report(const std::vector<std::string>& paths, bool is
     return report;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

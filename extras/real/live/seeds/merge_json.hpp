@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 inline constexpr ShardFormat format_of_seeds{2, migrate_shard_of_live};
 
@@ -16,4 +16,4 @@ inline constexpr ShardFormat format_of_seeds{2, migrate_shard_of_live};
 /// shard, unless `is_partial`. The findings have no stories.
 Result<SeedsReport> merged_report(const std::vector<std::string>& paths, bool is_partial);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

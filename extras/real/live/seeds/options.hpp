@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// The options of `lockstep live` that say what is tested. A repro keeps them all.
 struct SubjectOptions {
@@ -55,4 +55,4 @@ struct SubjectOptions {
     }
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -4,7 +4,7 @@
 
 #include <tuple>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 struct Measures {
@@ -42,4 +42,4 @@ std::optional<Error> survey(Subject& subject, const Workers& workers) {
     return std::nullopt;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

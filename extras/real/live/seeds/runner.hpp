@@ -5,7 +5,7 @@
 
 #include <optional>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 using Runner = RunnerOf<Subject, Episode, EpisodeResult>;
 
@@ -13,4 +13,4 @@ using Runner = RunnerOf<Subject, Episode, EpisodeResult>;
 /// `subject`. Returns an error if the run fails or the user presses Ctrl-C.
 std::optional<Error> survey(Subject& subject, const Workers& workers);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

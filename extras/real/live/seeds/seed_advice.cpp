@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 bool avoids(const Runner& runner, const Episode& episode, const EpisodeResult& failure) {
@@ -55,4 +55,4 @@ std::string advice_for(const Runner& runner, const Episode& episode, const Episo
     return advice_for(verdict, setup, blame);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -5,10 +5,10 @@
 
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Says what to change in the library. Plays the episode again with one difference at a time, to
 /// find out what its failure needs. Empty if the servers are under test.
 std::string advice_for(const Runner& runner, const Episode& episode, const EpisodeResult& result);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

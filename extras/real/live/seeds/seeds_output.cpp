@@ -9,13 +9,13 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 using harness::ExitCode;
-using harness::grouped;
-using harness::printable;
-using harness::Tone;
+using text::grouped;
+using text::printable;
+using text::Tone;
 using Seeds = std::vector<std::uint64_t>;
 
 template <class T, class Row>
@@ -25,9 +25,9 @@ T sum_of(const SeedsReport& report, T Row::* member) {
     return sum;
 }
 
-std::string answer_of(const SeedsReport& report, const harness::Paint& paint) {
+std::string answer_of(const SeedsReport& report, const text::Paint& paint) {
     const std::string all = report.is_single ? fmt::format("seed {}", report.seeds.first)
-                                             : harness::counted(report.rows.size(), "seed");
+                                             : text::counted(report.rows.size(), "seed");
     switch (report.exit_code()) {
         case ExitCode::Violated:
             if (report.is_single)
@@ -42,7 +42,7 @@ std::string answer_of(const SeedsReport& report, const harness::Paint& paint) {
         case ExitCode::Undecided:
             return fmt::format("{}  {}", paint(Tone::Warn, "UNDECIDED"),
                                report.interrupted ? "interrupted after " +
-                                                        harness::counted(report.rows.size(), "seed")
+                                                        text::counted(report.rows.size(), "seed")
                                                   : "not every seed has a result");
         case ExitCode::Inconclusive:
             return fmt::format("{}  {}: {}", paint(Tone::Warn, "INCONCLUSIVE"), all,
@@ -67,10 +67,10 @@ std::string results_text(const SeedsReport& report, std::size_t width) {
             text +=
                 labelled(label, fmt::format("{} in {}: {}", result, some_of(seeds), remark), width);
     };
-    add("limit", name_of(Outcome::ServerLimit), report.server_limit);
-    add("no pass", name_of(Outcome::DidNotHit), "these runs prove nothing");
+    add("limit", real::name_of(Outcome::ServerLimit), report.server_limit);
+    add("no pass", real::name_of(Outcome::DidNotHit), "these runs prove nothing");
     for (const auto& [reason, count] : report.did_not_hit)
-        text += labelled("", fmt::format("{}: {}", harness::counted(count, "seed"), reason), width);
+        text += labelled("", fmt::format("{}: {}", text::counted(count, "seed"), reason), width);
     add("no result", "timed-out", "raise --watchdog, or look for a program that never waits");
     add("no result", "error", "the programs could not be run");
     Seeds differing;
@@ -95,12 +95,12 @@ std::string faults_text(const SeedsReport& report) {
 std::string held_text(const SeedsReport& report) {
     std::uint64_t grants = 0;
     for (const SeedRow& row : report.rows)
-        if (row.result == name_of(Outcome::Passed)) grants += row.grants;
-    const std::size_t seeds = report.seeds_with(name_of(Outcome::Passed)).size();
+        if (row.result == real::name_of(Outcome::Passed)) grants += row.grants;
+    const std::size_t seeds = report.seeds_with(real::name_of(Outcome::Passed)).size();
     if (seeds == 0) return "";
     const bool has_permits = report.command.contains(" --permits ");
     return fmt::format("in {} with {} grants: {}, and the lock worked again after the faults{}",
-                       harness::counted(seeds, "seed"), grouped(grants),
+                       text::counted(seeds, "seed"), grouped(grants),
                        has_permits ? "no holder without a permit" : "mutual exclusion",
                        report.subject.own ? "" : ". Only fencing covers a holder's grace period");
 }
@@ -110,13 +110,13 @@ std::string range_text(const SeedsReport& report) {
         fmt::format("{} to {}", report.seeds.first, report.seeds.first + (report.seeds.count - 1));
     if (report.shard) text += fmt::format(", which is part {}", to_string(*report.shard));
     if (report.out_of_time)
-        text += "; the budget ended after " + harness::counted(report.rows.size(), "seed");
+        text += "; the budget ended after " + text::counted(report.rows.size(), "seed");
     return text;
 }
 
-std::string rows_text(const SeedsReport& report, const harness::Paint& paint) {
-    using Align = harness::Table::Align;
-    harness::Table table(
+std::string rows_text(const SeedsReport& report, const text::Paint& paint) {
+    using Align = text::Table::Align;
+    text::Table table(
         {Align::Right, Align::Left, Align::Right, Align::Right, Align::Right, Align::Left});
     table.row({{"seed"}, {"result"}, {"faults"}, {"grants"}, {"simulated"}, {"digest"}});
     for (const SeedRow& row : report.rows)
@@ -124,7 +124,7 @@ std::string rows_text(const SeedsReport& report, const harness::Paint& paint) {
                    {row.result},
                    {grouped(row.faults)},
                    {grouped(row.grants)},
-                   {harness::long_span_text(row.simulated)},
+                   {text::long_span_text(row.simulated)},
                    {row.digest ? digest_text(*row.digest) : ""}});
     return table.text(paint);
 }
@@ -141,12 +141,12 @@ std::string server_of(const SeedsReport& report) {
 
 }  // namespace
 
-std::string summary_text(const SeedsReport& report, const harness::Printing& printing) {
+std::string summary_text(const SeedsReport& report, const text::Printing& printing) {
     const std::size_t width = report_width(printing);
     const Setup& setup = report.subject.setup;
     std::string text = answer_of(report, printing.paint) + "\n" + results_text(report, width);
     text += labelled("tested",
-                     fmt::format("{}, TTL {}: {}", server_of(report), harness::span_text(setup.ttl),
+                     fmt::format("{}, TTL {}: {}", server_of(report), text::span_text(setup.ttl),
                                  report.clients),
                      width);
     if (setup.lease > setup.ttl * 3 / 2)
@@ -164,10 +164,10 @@ std::string summary_text(const SeedsReport& report, const harness::Printing& pri
         text += labelled("held", held_text(report), width);
     if (printing.verbose) text += labelled("grants", grouped(sum_of(report, &SeedRow::grants)));
     if (tells_all)
-        text += labelled("time",
-                         fmt::format("{} simulated, in {} of processor time",
-                                     harness::long_span_text(sum_of(report, &SeedRow::simulated)),
-                                     report.processor_text()));
+        text +=
+            labelled("time", fmt::format("{} simulated, in {} of processor time",
+                                         text::long_span_text(sum_of(report, &SeedRow::simulated)),
+                                         report.processor_text()));
     text += labelled("lacking", joined(report.lacks, "\n"), width);
     if (tells_all && !report.is_single)
         text += labelled("not exercised", joined(report.not_tested(), "; "), width);
@@ -196,11 +196,11 @@ std::string report_json(const SeedsReport& report) {
 }
 
 std::string report_junit(const SeedsReport& report) {
-    using CaseResult = harness::JunitCase::Result;
-    harness::JunitSuite suite{server_of(report) + ": " + report.clients, {}};
+    using CaseResult = text::JunitCase::Result;
+    text::JunitSuite suite{server_of(report) + ": " + report.clients, {}};
     const std::string range = "seeds " + range_text(report);
     for (const Finding& finding : report.findings) suite.cases.push_back(junit_case(finding));
-    if (const Seeds seeds = report.seeds_with(name_of(Outcome::ServerLimit)); !seeds.empty())
+    if (const Seeds seeds = report.seeds_with(real::name_of(Outcome::ServerLimit)); !seeds.empty())
         suite.cases.push_back({"server-limit", CaseResult::Skipped, "server-limit",
                                fmt::format("in {}: {}", some_of(seeds), report.server_limit), ""});
     add_mishaps(suite, report, range, report.seeds_with("timed-out"));
@@ -208,7 +208,7 @@ std::string report_junit(const SeedsReport& report) {
         suite.cases.push_back(junit_error(range, "inconclusive", joined(report.doubts(), "; ")));
     if (report.exit_code() == ExitCode::AsExpected)
         suite.cases.push_back({range, CaseResult::Passed, "", "", ""});
-    return harness::junit_text("lockstep live", {std::move(suite)});
+    return text::junit_text("lockstep live", {std::move(suite)});
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

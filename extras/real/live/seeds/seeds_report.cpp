@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// A library may be slow to pass its lock on, but not in nearly all seeds.
@@ -20,7 +20,8 @@ bool has_moved_in_seed(const SeedRow& row) {
 }
 
 bool is_useful(const SeedRow& row) {
-    return has_moved_in_seed(row) && row.faults > 0 && row.result != name_of(Outcome::DidNotHit);
+    return has_moved_in_seed(row) && row.faults > 0 &&
+           row.result != real::name_of(Outcome::DidNotHit);
 }
 
 }  // namespace
@@ -111,4 +112,4 @@ harness::ExitCode SeedsReport::exit_code() const {
     return doubts().empty() ? AsExpected : Inconclusive;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

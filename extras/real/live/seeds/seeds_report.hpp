@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 struct SeedRow : RunRow {
     std::uint64_t grants = 0;
@@ -43,8 +43,8 @@ SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
                          harness::SeedRange seeds, std::optional<harness::Shard> shard);
 
 /// The answer for seeds, and what it rests on. The findings have texts of their own.
-std::string summary_text(const SeedsReport& report, const harness::Printing& printing);
+std::string summary_text(const SeedsReport& report, const text::Printing& printing);
 std::string report_json(const SeedsReport& report);
 std::string report_junit(const SeedsReport& report);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -12,22 +12,22 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 static std::string key_of(const Episode& episode) {
     return fmt::format("{} {} {}", episode.seed, episode.clients, episode.length.ns) +
            scenario::fault_tables(episode.faults);
 }
 
-static harness::ScenarioSize size_of(const Subject& subject, const Episode& episode,
-                                     const EpisodeResult& result) {
+static repro::ScenarioSize size_of(const Subject& subject, const Episode& episode,
+                                   const EpisodeResult& result) {
     return {episode.faults.size(), static_cast<std::uint32_t>(subject.setup.servers()),
             static_cast<std::uint32_t>(episode.clients), 1, result.failed_at};
 }
 
 namespace {
 
-using harness::Candidates;
+using repro::Candidates;
 using scenario::Scenario;
 
 /// More faults than these make a story hard to read, so they are worth many other seeds.
@@ -157,20 +157,19 @@ void with_round_faults(Candidates& to) {
     }
 }
 
-constexpr std::array<harness::Stage, 2> fewer_faults{with_last_faults, harness::without_faults};
-constexpr std::array<harness::Stage, 1> last_faults{with_last_faults};
-constexpr std::array<harness::Stage, 1> one_short_run{with_last_fault_at_once};
-constexpr std::array<harness::Stage, 3> short_runs{
-    with_last_fault_at_once, with_last_fault_in_a_call, with_last_faults_at_once};
+constexpr std::array<repro::Stage, 2> fewer_faults{with_last_faults, repro::without_faults};
+constexpr std::array<repro::Stage, 1> last_faults{with_last_faults};
+constexpr std::array<repro::Stage, 1> one_short_run{with_last_fault_at_once};
+constexpr std::array<repro::Stage, 3> short_runs{with_last_fault_at_once, with_last_fault_in_a_call,
+                                                 with_last_faults_at_once};
 /// These make all later runs cheaper.
-constexpr std::array<harness::Stage, 2> smaller_runs{harness::without_members, with_faults_sooner};
-constexpr std::array<harness::Stage, 1> round_numbers{with_round_faults};
+constexpr std::array<repro::Stage, 2> smaller_runs{repro::without_members, with_faults_sooner};
+constexpr std::array<repro::Stage, 1> round_numbers{with_round_faults};
 
 /// Runs are dear, so this search has few stages.
-class EpisodeSearch final : harness::Search {
+class EpisodeSearch final : repro::Search {
 public:
-    EpisodeSearch(const Runner& runner, FailedEpisode failure,
-                  const harness::ShrinkOptions& options)
+    EpisodeSearch(const Runner& runner, FailedEpisode failure, const repro::ShrinkOptions& options)
         : runner_(runner),
           options_(options),
           best_(runner, std::move(failure.episode), std::move(failure.result), options) {
@@ -200,7 +199,7 @@ private:
     void remove_what_can_go();
 
     const Runner& runner_;
-    const harness::ShrinkOptions& options_;
+    const repro::ShrinkOptions& options_;
     Shrinker<Runner> best_;  ///< has `current_` with `seed_`
 };
 
@@ -220,7 +219,7 @@ void EpisodeSearch::cut_after_failure() {
     Scenario fewer = current_;
     std::erase_if(fewer.faults, [&](const sim::Fault& fault) { return fault.start > failed_at; });
     const Duration end = failed_at + runner_.subject.setup.past_lease();
-    const Scenario shorter = harness::with_horizon(fewer, seconds(end.ns / seconds(1).ns + 1));
+    const Scenario shorter = repro::with_horizon(fewer, seconds(end.ns / seconds(1).ns + 1));
     std::vector<Trial> trials;
     for (const Scenario* cut : {&shorter, static_cast<const Scenario*>(&fewer)})
         if (*cut != current_ && is_valid_(*cut)) trials.push_back({cut, seed_});
@@ -253,7 +252,7 @@ void EpisodeSearch::remove_what_can_go() {
 }
 
 ShrunkEpisode EpisodeSearch::shrink() {
-    harness::Shrunk sizes;
+    repro::Shrunk sizes;
     sizes.before = best_.size();
     cut_after_failure();
     try_short_runs();
@@ -270,14 +269,14 @@ ShrunkEpisode EpisodeSearch::shrink() {
     sizes.minimal = !over();
     descend(round_numbers);
     sizes.after = best_.size();
-    return {{best_.episode, best_.result}, harness::reduction_text(sizes)};
+    return {{best_.episode, best_.result}, repro::reduction_text(sizes)};
 }
 
 }  // namespace
 
 ShrunkEpisode shrink_episode(const Runner& runner, const FailedEpisode& failure,
-                             const harness::ShrinkOptions& options) {
+                             const repro::ShrinkOptions& options) {
     return EpisodeSearch(runner, failure, options).shrink();
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

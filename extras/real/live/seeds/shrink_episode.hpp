@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// An episode, and the failure that it has given.
 struct FailedEpisode {
@@ -22,6 +22,6 @@ struct ShrunkEpisode {
 /// Finds a smaller episode with a failure of the same kind. The result does not depend on the
 /// number of jobs, unless time runs out.
 ShrunkEpisode shrink_episode(const Runner& runner, const FailedEpisode& failure,
-                             const harness::ShrinkOptions& options);
+                             const repro::ShrinkOptions& options);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

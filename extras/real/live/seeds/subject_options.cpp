@@ -15,7 +15,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 Request request_of(const SubjectOptions& options) {
@@ -42,10 +42,9 @@ Request request_of(const SubjectOptions& options) {
 }
 
 Result<Subject> subject_with_own_clients(const SubjectOptions& options) {
-    constexpr std::array workloads{live::Workload::Counter, live::Workload::Election,
-                                   live::Workload::Cron};
-    const auto* const workload = std::ranges::find(
-        workloads, options.workload, [](live::Workload one) { return live::name_of(one); });
+    constexpr std::array workloads{Workload::Counter, Workload::Election, Workload::Cron};
+    const auto* const workload = std::ranges::find(workloads, options.workload,
+                                                   [](Workload one) { return live::name_of(one); });
     if (workload == workloads.end())
         return Error{fmt::format("--workload: found '{}'; expected counter, election or cron",
                                  options.workload),
@@ -55,7 +54,7 @@ Result<Subject> subject_with_own_clients(const SubjectOptions& options) {
                      {}};
     if (options.service.empty())
         return Error{"seeds need a service, as in: lockstep live etcd --simulate --seeds 100", {}};
-    const live::Service* const service = live::service_named(options.service);
+    const Service* const service = service_named(options.service);
     if (service == nullptr)
         return Error{
             fmt::format("Lockstep has no client of its own for '{}'; expected etcd, redis, "
@@ -63,13 +62,13 @@ Result<Subject> subject_with_own_clients(const SubjectOptions& options) {
                         "or --wrapper COMMAND",
                         options.service),
             {}};
-    if (service->reach == nullptr && !live::clients_are_elsewhere())
+    if (service->reach == nullptr && !clients_are_elsewhere())
         return Error{
             fmt::format(
                 "this program was built without a client for {}. Install {} and build it again",
                 service->name, service->library),
             {}};
-    live::TestOptions test;
+    TestOptions test;
     test.workload = *workload;
     test.lock = {options.ttl, true};  // careful, because the servers are under test
     test.fencing = options.fencing != "none";
@@ -99,7 +98,7 @@ std::vector<std::string> failure_names() {
     std::vector<std::string> results;
     for (auto i = static_cast<int>(Outcome::DidNotHit) + 1;
          i <= static_cast<int>(Outcome::ReleasedAnothers); ++i)
-        results.emplace_back(name_of(static_cast<Outcome>(i)));
+        results.emplace_back(real::name_of(static_cast<Outcome>(i)));
     return results;
 }
 
@@ -124,12 +123,12 @@ Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& wor
     return kinds;
 }
 
-std::string command_line_of(SubjectOptions options, const verify::Secrets& secrets) {
+std::string command_line_of(SubjectOptions options, const Secrets& secrets) {
     // Defaults are written out, because a settings file may have other ones.
     if (!options.adapter.empty() || !options.wrapper.empty()) options.workload.clear();
     const std::string service = std::exchange(options.service, "");
-    return fmt::format("{} live{}{} --simulate", harness::shell_word(harness::program_name()),
-                       service.empty() ? "" : " " + harness::shell_word(service),
+    return fmt::format("{} live{}{} --simulate", text::shell_word(harness::program_name()),
+                       service.empty() ? "" : " " + text::shell_word(service),
                        options_text(options.keys(), [&](const std::string& value) {
                            return secrets.without_variables(value);
                        }));
@@ -139,4 +138,4 @@ std::string short_name_of(const SubjectOptions& options) {
     return options.service.empty() ? "server" : scenario::name_of_file(options.service + ".toml");
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 inline constexpr Duration shortest_ttl = milliseconds(100);
 
@@ -19,8 +19,8 @@ std::vector<std::string> failure_names();
 /// Returns the kinds of failure that the words of --expect name.
 Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& words);
 /// "lockstep live redis --adapter 'node a.js' --simulate"
-std::string command_line_of(SubjectOptions options, const verify::Secrets& secrets);
+std::string command_line_of(SubjectOptions options, const Secrets& secrets);
 /// "redis", or "server" for any other.
 std::string short_name_of(const SubjectOptions& options);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// If none of them is alive, another client that was in use takes their place.
@@ -180,4 +180,4 @@ void examine_stuck(Stage& stage, Verdict& verdict) try {
     verdict.text += "; a new client did not start";
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

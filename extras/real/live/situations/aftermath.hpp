@@ -4,7 +4,7 @@
 #include "extras/real/live/situations/stage.hpp"
 
 /// What follows the script of each situation.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Ends all faults. Each disturbed client must then take the lock again, and keep a new client out
 /// for longer than a lease. Then that new client must get the lock. May throw Curtain.
@@ -18,4 +18,4 @@ Verdict lost_afterwards(const Trace& trace, const Setup& setup, const Hold& hold
 /// For a client that does not get the lock, although a new client did.
 Verdict used_client_fails(const Client& client);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 bool is_stall(Fault::Kind kind) {
@@ -256,4 +256,4 @@ bool Beliefs::is_undisturbed(const Hold& hold, Time time) const {
            });
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// How long a library may take to learn of a loss that it could not foresee. It needs a round trip.
 inline constexpr Duration time_to_notice = seconds(1);
@@ -61,4 +61,4 @@ private:
     const Setup& setup_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 bool touches(const Fault& fault, Time from, Time to) {
@@ -219,4 +219,4 @@ Cause cause_of_loss(const Trace& trace, const Setup& setup, const Hold& hold) {
                : Cause::Unknown;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -6,7 +6,7 @@
 
 /// Reads the cause of a failure from the trace. If the trace fits no cause or several, the answer
 /// is Cause::Unknown.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Why `next` was granted, although `hold` should have lasted.
 Cause cause_of_second_grant(const Trace& trace, const Setup& setup, const Hold& hold,
@@ -17,4 +17,4 @@ Cause cause_of_late_stop(const Trace& trace, const Setup& setup, const Hold& hol
 /// Why an undisturbed holder was told of a loss.
 Cause cause_of_loss(const Trace& trace, const Setup& setup, const Hold& hold);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 constexpr Duration acquire_again_after = milliseconds(100);
@@ -158,8 +158,8 @@ void Client::replied(const Message& message) {
     constexpr std::size_t longest_error = 120;
     const std::string error =
         call.answer == Answer::Unknown
-            ? harness::printable(shown(message.line.substr(message.line.find(name_of(call.verb))))
-                                     .substr(0, longest_error))
+            ? text::printable(shown(message.line.substr(message.line.find(name_of(call.verb))))
+                                  .substr(0, longest_error))
             : "";
     if (trace_.first_error.empty()) trace_.first_error = error;
     if (call.verb == Verb::Acquire) {
@@ -232,12 +232,12 @@ std::string Client::last_lines() const {
     const std::string rest =
         engine_.transcript().secrets().hidden_in_start(machine_.driver.unfinished_line());
     return engine_.transcript().last_lines(name_) +
-           (rest.empty() ? "" : "\n    " + harness::printable(rest) + " (without a line break)");
+           (rest.empty() ? "" : "\n    " + text::printable(rest) + " (without a line break)");
 }
 
 void Client::refuse(const Message& message, const std::string& why) const {
-    throw Refusal(fmt::format("{}: found `{}`; {}\n{}", name_,
-                              harness::printable(shown(message.line)), why, last_lines()));
+    throw Refusal(fmt::format("{}: found `{}`; {}\n{}", name_, text::printable(shown(message.line)),
+                              why, last_lines()));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

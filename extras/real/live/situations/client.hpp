@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// A client that exits when it is told needs this time. Lockstep must not ask it meanwhile.
 inline constexpr Duration time_to_exit = milliseconds(300);
@@ -130,4 +130,4 @@ private:
     std::string error_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

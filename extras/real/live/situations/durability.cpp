@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Until when the lease must last, if its holder worked undisturbed until the pause. At whatever
@@ -103,4 +103,4 @@ Verdict judge_durability(const Trace& trace, const Setup& setup) {
     return {};
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

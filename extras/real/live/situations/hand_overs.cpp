@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Only a waiter that the server wakes, or that polls all the time, is usually so fast.
@@ -262,4 +262,4 @@ std::string taken_after_lost_release(Trace trace, const Setup& setup) {
     return "";
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

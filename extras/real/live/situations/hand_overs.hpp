@@ -10,7 +10,7 @@
 /// Times each grant of a trace for which a client has waited: after a release, a release that has
 /// failed, a loss, or the death or silence of the holder. Only the patience limits a hand-over
 /// during any other fault, or soon after a fault of a server.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 struct TimedVerdict {
     Verdict verdict;
@@ -26,4 +26,4 @@ TimedVerdict judge_drawn_hand_overs(const Trace& trace, const Setup& setup, std:
 /// lock moved as fast as usual.
 std::string taken_after_lost_release(Trace trace, const Setup& setup);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

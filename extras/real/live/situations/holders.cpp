@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::adapter::scripts {
+namespace lockstep::real::live::scripts {
 namespace {
 
 /// libfaketime misses direct system calls, so that one process may see two clocks. Its requests
@@ -211,4 +211,4 @@ Verdict wrong_clock(Stage& stage) {
     return verdict;
 }
 
-}  // namespace lockstep::adapter::scripts
+}  // namespace lockstep::real::live::scripts

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// A client whose last confirmation is more recent than this counts as still confirming.
@@ -395,4 +395,4 @@ std::string fate_of_first_holder(const Trace& trace, const Setup& setup) {
     return "did not confirm the lock after the next grant";
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Finds the clients that relied on the lock at the same time, and says which of them is to blame.
 Verdict judge_holds(const Trace& trace, const Setup& setup);
@@ -49,4 +49,4 @@ bool has_moved(const Trace& trace);
 /// Says how and when the first holder stopped relying on the lock, for a situation that passed.
 std::string fate_of_first_holder(const Trace& trace, const Setup& setup);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Enough for a few round trips, and less than the timeout of any request.
@@ -129,4 +129,4 @@ std::optional<Time> GrantAtTimeout::approach(Time now) {
     return timing_.arrival;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

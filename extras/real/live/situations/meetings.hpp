@@ -13,7 +13,7 @@
 ///
 /// A meeting delays one message, so briefly that no lease is in danger. That delay is therefore no
 /// fault of the trace, and excuses nothing. Situations and seeds both use meetings.
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 class Meeting {
 public:
@@ -120,4 +120,4 @@ private:
     const Time asked_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

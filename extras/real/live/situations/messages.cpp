@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Enough for a message that was sent to reach the line.
@@ -215,7 +215,7 @@ void wait_into(Stage& stage, const Trap& trap, Phase phase) {
 
 Client& scripts::reach_step(Stage& stage, const Trap& trap, Phase phase) {
     if (phase == Phase::Hold && trap.number == 1) {
-        hold_and_wait(stage);
+        scripts::hold_and_wait(stage);
         return stage.client(0);
     }
     const bool is_waiter = Target{phase}.is_of_waiter();
@@ -231,11 +231,11 @@ Verdict scripts::disturb_message(Stage& stage, Trap trap, const Target& target, 
     trap.number = target.number;
     trap.delays_retry = trap.loses && is_forced;
     const Phase phase = target.phase;
-    Client& slow = reach_step(stage, trap, phase);
+    Client& slow = scripts::reach_step(stage, trap, phase);
     stage.record_trap(slow, trap);
     if (phase == Phase::Wait || phase == Phase::Handover)
         return disturb_attempt(stage, trap, phase, is_forced);
-    if (phase == Phase::Wake && trap.loses) return hand_over(stage, stage.client(0), 2);
+    if (phase == Phase::Wake && trap.loses) return scripts::hand_over(stage, stage.client(0), 2);
     // An adapter that renews when it is asked has no time to spare after run_into() has hushed it.
     const bool has_time =
         (phase == Phase::Check || phase == Phase::Renew) && !is_forced &&
@@ -245,9 +245,9 @@ Verdict scripts::disturb_message(Stage& stage, Trap trap, const Target& target, 
     Verdict verdict =
         overtake(stage, slow, stage.client(slow.number() + 1), trap, phase, is_forced);
     if (has_time)
-        verdict =
-            with_survival(stage, verdict, trap.loses ? "one lost renewal" : "one hanging renewal");
+        verdict = scripts::with_survival(stage, verdict,
+                                         trap.loses ? "one lost renewal" : "one hanging renewal");
     return verdict;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -2,7 +2,7 @@
 #include "extras/real/live/situations/beliefs.hpp"
 #include "extras/real/live/situations/scripts.hpp"
 
-namespace lockstep::adapter::scripts {
+namespace lockstep::real::live::scripts {
 namespace {
 
 /// The pause ends as soon as the next client has the lock. So a race needs no lease to end.
@@ -70,4 +70,4 @@ Verdict strike_at_step(Stage& stage, Mishap mishap, Trap trap, const Target& tar
     return unless_lost(stage, verdict);
 }
 
-}  // namespace lockstep::adapter::scripts
+}  // namespace lockstep::real::live::scripts

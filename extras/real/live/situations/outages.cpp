@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::adapter::scripts {
+namespace lockstep::real::live::scripts {
 namespace {
 
 /// Returns the server other than the leader to which a, or else b, has sent the most.
@@ -139,10 +139,10 @@ Verdict lose_server(Stage& stage, bool is_leader, Signal signal) {
     stage.finish();
     Verdict verdict{Outcome::Passed, fmt::format("the holder {}, and the lock moved without {}",
                                                  was_told ? "stopped" : "went on",
-                                                 live::node_name(*setup.server, server))};
+                                                 node_name(*setup.server, server))};
     // An election may take longer than a lease.
     if (!is_leader) verdict = with_survival(stage, verdict, "the loss of one server");
     return verdict;
 }
 
-}  // namespace lockstep::adapter::scripts
+}  // namespace lockstep::real::live::scripts

@@ -9,7 +9,7 @@
 
 /// The scripts of the situations. In each, client a gets the lock first, and client b is the next
 /// to want it.
-namespace lockstep::adapter::scripts {
+namespace lockstep::real::live::scripts {
 
 // holders.cpp
 Verdict calm(Stage& stage);
@@ -75,4 +75,4 @@ Verdict take_after_release(Stage& stage, Client& holder, Client& next);
 /// `leases` is the number of leases for which the fault may have left an entry in the way.
 Verdict hand_over(Stage& stage, Client& holder, std::int64_t leases);
 
-}  // namespace lockstep::adapter::scripts
+}  // namespace lockstep::real::live::scripts

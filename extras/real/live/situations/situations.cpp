@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 namespace s = scripts;
@@ -247,4 +247,4 @@ Verdict perform(Stage& stage, const Play& play) {
     return verdict;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

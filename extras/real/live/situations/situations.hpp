@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 class Stage;
 
@@ -123,4 +123,4 @@ void begin(Stage& stage, const Play& play);
 Survey take_survey(Stage& stage);
 Verdict perform(Stage& stage, const Play& play);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 constexpr Duration longest_turn = milliseconds(20);
@@ -324,7 +324,7 @@ bool Stage::reset(Client& client) {
 void Stage::stop_server(std::optional<std::size_t> server, Signal signal) {
     const bool kills = signal == Signal::Kill;
     engine_.transcript().add("fault",
-                             (server ? live::node_name(*setup_.server, *server) : "each server") +
+                             (server ? node_name(*setup_.server, *server) : "each server") +
                                  (kills ? " is killed" : " is paused"));
     trace_.faults.push_back({kills ? Fault::Kind::ServerKill : Fault::Kind::ServerPause, 0, now()});
     trace_.faults.back().is_durable = setup_.is_durable();
@@ -356,12 +356,12 @@ std::size_t Stage::await_leader() {
     if (!leader)
         throw Curtain{{Outcome::DidNotHit,
                        "the servers had no leader within " + rough_text(setup_.patience)}};
-    engine_.transcript().add("server", live::node_name(*setup_.server, *leader) + " leads");
+    engine_.transcript().add("server", node_name(*setup_.server, *leader) + " leads");
     return *leader;
 }
 
 void Stage::expect_old_leader() {
-    trace_.old_leader_limit = live::old_leader_limit(*setup_.server, engine_.version());
+    trace_.old_leader_limit = old_leader_limit(*setup_.server, engine_.version());
     if (!trace_.old_leader_limit.empty()) trace_.old_leader_back = now();
 }
 
@@ -405,4 +405,4 @@ bool Stage::close() {
     return around;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

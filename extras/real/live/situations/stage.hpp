@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 
 /// Thrown to end a situation early, with this verdict unless the trace shows a worse one.
 struct Curtain {
@@ -127,4 +127,4 @@ private:
     bool has_direct_connection_ = false;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <string_view>
 
-namespace lockstep::adapter::scripts {
+namespace lockstep::real::live::scripts {
 
 void hold_and_wait(Stage& stage) {
     Client& a = stage.client(0);
@@ -124,4 +124,4 @@ Verdict hand_over(Stage& stage, Client& holder, std::int64_t leases) {
             "", leases == 0 ? Cause::MissedRelease : Cause::Unknown};
 }
 
-}  // namespace lockstep::adapter::scripts
+}  // namespace lockstep::real::live::scripts

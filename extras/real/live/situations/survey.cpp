@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 constexpr std::array<std::string_view, all_phases.size()> phase_names{
@@ -202,4 +202,4 @@ bool has_more_messages(const Survey& survey, const Situation& situation, const S
     });
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -9,7 +9,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::adapter::scripts {
+namespace lockstep::real::live::scripts {
 namespace {
 
 using Order = ReleaseAtRenewal::Order;
@@ -245,4 +245,4 @@ Verdict grant_at_timeout(Stage& stage) {
                 fmt::format("{} replies met the end of a wait of {}", met, rough_text(wait))});
 }
 
-}  // namespace lockstep::adapter::scripts
+}  // namespace lockstep::real::live::scripts

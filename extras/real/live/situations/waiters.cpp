@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace lockstep::adapter::scripts {
+namespace lockstep::real::live::scripts {
 namespace {
 
 /// Lets a hold the lock, and b and then c wait for it.
@@ -118,4 +118,4 @@ Verdict reader_leaves(Stage& stage, bool dies) {
     return unless_lost(stage, verdict);
 }
 
-}  // namespace lockstep::adapter::scripts
+}  // namespace lockstep::real::live::scripts

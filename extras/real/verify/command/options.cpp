@@ -4,7 +4,7 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/option_checks.hpp"
 
-namespace lockstep::cli {
+namespace lockstep::real::verify::command {
 namespace {
 
 /// Returns a function that adds an option to that group of the help.
@@ -15,7 +15,7 @@ auto adder_to(CLI::App* command, const char* group) {
 }
 
 void add_program_options(CLI::App* command, VerifyArguments& arguments) {
-    verify::Options& subject = arguments.subject;
+    Options& subject = arguments.subject;
     const auto add = adder_to(command, "Options");
     command
         ->add_option("servers", arguments.servers,
@@ -29,7 +29,7 @@ void add_program_options(CLI::App* command, VerifyArguments& arguments) {
         "Your web service. It listens on $PORT, and workers call it at $SERVICE_URL")
         ->allow_extra_args(false);
     add("--copies", subject.copies, "N", "Copies of each worker and of the service (default 1)")
-        ->check(whole_number());
+        ->check(cli::whole_number());
     add("--check", subject.check, "COMMAND",
         "Command that checks the data; exit code 0 means correct");
     add("--fail-on", subject.fail_on, "TEXT",
@@ -38,7 +38,7 @@ void add_program_options(CLI::App* command, VerifyArguments& arguments) {
     add("--setup", subject.setup, "COMMAND", "Command to run before the workers start");
     add("--for", arguments.stop_after, "SPAN",
         "Stops endless workers with SIGTERM this long after the last fault")
-        ->check(wall_time());
+        ->check(cli::wall_time());
     add("--server", subject.server, "PATH",
         "Executable for the first SERVER (default: the installed one)");
     add("--server-command", subject.server_command, "COMMAND",
@@ -48,7 +48,7 @@ void add_program_options(CLI::App* command, VerifyArguments& arguments) {
 }
 
 void add_search_options(CLI::App* command, VerifyArguments& arguments) {
-    SeedsArguments& exploring = arguments.exploring;
+    episodes::SeedsArguments& exploring = arguments.exploring;
     const char* const group = "The search";
     const auto add = adder_to(command, group);
     add("--faults", arguments.subject.faults, "NAME,...",
@@ -59,7 +59,7 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
         ->allow_extra_args(false);
     add("--longest-pause", arguments.longest_pause, "SPAN",
         "Longest pause or delay to inject (default 25h)")
-        ->check(wall_time());
+        ->check(cli::wall_time());
     add("--longest-outage", arguments.longest_outage, "SPAN",
         "Longest outage to inject (default 5m, or --longest-pause if that is less)");
     add("--clock-error", arguments.clock_error, "SPAN",
@@ -74,39 +74,39 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
         ->description("Has no effect: an excused failure always gives exit code 4")
         ->group(group);
     add("--seeds", exploring.seeds, "N", "Number of runs with several random faults (default 16)")
-        ->check(whole_number())
+        ->check(cli::whole_number())
         ->check(CLI::Range(0, 1'000'000));
     add("--first-seed", exploring.first_seed, "N", "First seed for --seeds (default 1)")
-        ->check(whole_number());
+        ->check(cli::whole_number());
     add("--max-runs", arguments.most_runs, "N", "Searches for up to this many runs")
-        ->check(whole_number());
+        ->check(cli::whole_number());
     add("--budget", exploring.budget, "SPAN", "Searches for up to this long, such as 10m")
-        ->check(wall_time());
+        ->check(cli::wall_time());
     add("--max-faults", arguments.most_faults, "N",
         "Most faults to combine in one run; does not limit --seeds (default 2)")
-        ->check(whole_number())
+        ->check(cli::whole_number())
         ->check(CLI::Range(1, 10));
-    add_jobs(command, exploring.jobs);
+    cli::add_jobs(command, exploring.jobs);
     command->get_option("--jobs")->group(group);
     add("--shard", exploring.shard, "i/n", "Runs only part i of n of the cases: 2/4, or auto");
     add("--watchdog", exploring.watchdog, "SPAN", "Time limit for a single run (default 10m)")
-        ->check(wall_time());
+        ->check(cli::wall_time());
 }
 
 }  // namespace
 
-void add_verify(CommandLine& line) {
+void add_verify(cli::CommandLine& line) {
     auto& arguments =
         line.add("verify", "Tries faults at each request of your own program", run_verify);
-    Command& added = line.last();
+    cli::Command& added = line.last();
     // These mean something else for other commands.
     added.own_keys = {"seeds",          "first-seed",   "for",    "faults", "server",
                       "server-command", "server-ready", "budget", "service"};
-    added.completions = {.words = live::server_names, .file_options = {"--server"}};
+    added.completions = {.words = server_names, .file_options = {"--server"}};
     CLI::App* command = added.options;
     add_program_options(command, arguments);
     add_search_options(command, arguments);
-    SeedsArguments& exploring = arguments.exploring;
+    episodes::SeedsArguments& exploring = arguments.exploring;
     const char* const group = "Reports";
     const auto add = adder_to(command, group);
     command->add_flag("--no-shrink", exploring.no_shrink, "Does not shrink a failure")
@@ -127,10 +127,10 @@ void add_verify(CommandLine& line) {
         "  lockstep verify redis --worker 'rq worker' --for 30s --faults kill --check ./check");
 }
 
-void add_files_of_verify(CommandLine& line) {
+void add_files_of_verify(cli::CommandLine& line) {
     line.take_over("replay", replays_application, replay_application);
     line.take_over("shrink", shrinks_application, shrink_application);
     line.take_over("merge", merges_searches, merge_searches);
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::verify::command

@@ -23,7 +23,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::cli {
+namespace lockstep::real::verify::command {
 namespace {
 
 constexpr std::size_t most_stories = 5;
@@ -34,8 +34,8 @@ constexpr Duration long_search = seconds(300);
 constexpr std::chrono::seconds between_notices{60};
 
 /// Returns the same command with a higher limit. It repeats the runs so far, and then goes on.
-std::string command_to_go_on(const verify::Report& report, const VerifyArguments& arguments) {
-    const SeedsArguments& exploring = arguments.exploring;
+std::string command_to_go_on(const Report& report, const VerifyArguments& arguments) {
+    const episodes::SeedsArguments& exploring = arguments.exploring;
     std::string command = report.command;
     const auto add = [&](const char* name, std::uint64_t value, std::uint64_t usual) {
         if (value != usual) command += fmt::format(" {} {}", name, value);
@@ -45,37 +45,37 @@ std::string command_to_go_on(const verify::Report& report, const VerifyArguments
     add("--max-faults", arguments.most_faults, VerifyArguments().most_faults);
     if (arguments.keeps_going) command += " --keep-going";
     if (report.shard) command += " --shard " + to_string(*report.shard);
-    const Duration watchdog = milliseconds(checked_time(exploring.watchdog).count());
+    const Duration watchdog = milliseconds(episodes::checked_time(exploring.watchdog).count());
     if (!numbers_with(report.cases, "timed-out").empty() ||
         (report.failures_cut_short() > 0 && !report.out_of_time && !report.interrupted))
-        command += " --watchdog " + adapter::option_text(watchdog * 4);
-    else if (exploring.watchdog != SeedsArguments().watchdog)
-        command += " --watchdog " + adapter::option_text(watchdog);
+        command += " --watchdog " + option_text(watchdog * 4);
+    else if (exploring.watchdog != episodes::SeedsArguments().watchdog)
+        command += " --watchdog " + option_text(watchdog);
     // A failure that was cut short may have come after that many runs.
     if (report.exit_code() == ExitCode::Undecided)
         return fmt::format(
             "{} --max-runs {}", command,
             std::max(report.runs_for_verdict, report.lacks_only_runs() ? 0 : 2 * report.runs()));
-    const verify::Coverage& coverage = report.coverage;
-    const std::uint64_t of_first_parts = coverage[verify::Part::Likeliest].left +
-                                         coverage[verify::Part::Infrastructure].left +
-                                         coverage[verify::Part::Groups].left;
-    const std::uint64_t runs = 2 * (report.runs() + of_first_parts) + verify::usual_runs_of_rest;
+    const Coverage& coverage = report.coverage;
+    const std::uint64_t of_first_parts = coverage[Part::Likeliest].left +
+                                         coverage[Part::Infrastructure].left +
+                                         coverage[Part::Groups].left;
+    const std::uint64_t runs = 2 * (report.runs() + of_first_parts) + usual_runs_of_rest;
     return fmt::format("{} --max-runs {}", command, (runs + 99) / 100 * 100);
 }
 
-Result<verify::Options> options_of(const VerifyArguments& arguments) {
-    verify::Options options = arguments.subject;
+Result<Options> options_of(const VerifyArguments& arguments) {
+    Options options = arguments.subject;
     options.servers = joined(arguments.servers, " ");
-    options.stop_after = milliseconds(checked_time(arguments.stop_after).count());
-    options.longest_pause = milliseconds(checked_time(arguments.longest_pause).count());
+    options.stop_after = milliseconds(episodes::checked_time(arguments.stop_after).count());
+    options.longest_pause = milliseconds(episodes::checked_time(arguments.longest_pause).count());
     if (options.workers.empty() || options.check.empty())
-        return error_of(
+        return cli::error_of(
             fmt::format("found no {}; expected a command such as: lockstep verify redis "
                         "--worker ./worker --copies 2 --check ./check",
                         options.workers.empty() ? "--worker" : "--check"));
     if (arguments.services.size() > 1 || std::ranges::count(arguments.services, "") > 0)
-        return error_of(
+        return cli::error_of(
             "--service: found several commands, or an empty one; expected one, such as --service "
             "./server. Start any other service with --server-command");
     options.service = joined(arguments.services, "");
@@ -84,38 +84,38 @@ Result<verify::Options> options_of(const VerifyArguments& arguments) {
           {"--clock-error", &arguments.clock_error, &options.clock_error},
           {"--longest-recovery", &arguments.longest_recovery, &options.longest_recovery}}) {
         if (text->empty()) continue;
-        const auto span = parse_wall_time(name, *text);
-        if (!span && *text != "0" && harness::read_length(*text) != Duration()) return span.error();
+        const auto span = cli::parse_wall_time(name, *text);
+        if (!span && *text != "0" && text::read_length(*text) != Duration()) return span.error();
         *limit = span ? milliseconds(span.value().count()) : Duration();
     }
     return options;
 }
 
 /// Prints the failures, and then those that were set aside. `prepare` gets each before it is told.
-void tell_findings(verify::Report& report, const Teller& tell,
-                   const std::function<void(adapter::Finding&)>& prepare) {
+void tell_findings(Report& report, const episodes::Teller& tell,
+                   const std::function<void(Finding&)>& prepare) {
     std::uint64_t untold = report.failed();
-    for (adapter::Finding& finding :
+    for (Finding& finding :
          std::span(report.findings).first(std::min(report.findings.size(), most_stories))) {
         prepare(finding);
         tell.finding(finding, true);
         untold -= finding.runs.size();
         if (finding.runs.size() > 1)
-            tell(adapter::labelled(
-                "times", fmt::format("{} cases failed in this way", finding.runs.size())));
+            tell(
+                labelled("times", fmt::format("{} cases failed in this way", finding.runs.size())));
     }
     if (untold > 0)
         tell(
             fmt::format("\nNot shown: {} more of the different failures, in {} of the cases. "
                         "--json lists all.\n",
                         report.findings.size() - most_stories, untold));
-    for (adapter::Finding& finding : report.set_aside) {
+    for (Finding& finding : report.set_aside) {
         prepare(finding);
         tell.finding(finding, report.findings.empty());
     }
 }
 
-void play_batch(verify::Runner runner, const verify::Batch& batch) {
+void play_batch(Runner runner, const Batch& batch) {
     using std::chrono::milliseconds;
     if (batch.takes_turns) runner.workers.jobs = 1;
     runner.workers.on_wait = batch.on_wait;
@@ -127,8 +127,7 @@ void play_batch(verify::Runner runner, const verify::Batch& batch) {
         plan.budget = std::max(
             std::chrono::ceil<milliseconds>(*batch.deadline - std::chrono::steady_clock::now()),
             milliseconds(1));
-    const adapter::RunnerOf<verify::Subject, verify::WatchedEpisode, verify::RunResult> watcher{
-        runner.subject, runner.workers};
+    const RunnerOf<Subject, WatchedEpisode, RunResult> watcher{runner.subject, runner.workers};
     // An aborted run may still leave its file, which the next batch must not take for its own.
     const auto began = std::chrono::steady_clock::now().time_since_epoch().count();
     const auto failure_file = [&](std::uint64_t i) {
@@ -139,31 +138,30 @@ void play_batch(verify::Runner runner, const verify::Batch& batch) {
         [&](std::uint64_t i) {
             return watcher.play_in_worker({batch.episodes[i], failure_file(i)});
         },
-        [&](std::uint64_t i, verify::Played played) {
+        [&](std::uint64_t i, Played played) {
             wants_more = wants_more && batch.take(i, std::move(played));
         });
     for (const harness::GivenUp& lost : exploration.given_up)
         batch.take(lost.seed, {.result = {}, .timed_out = true});
     for (std::size_t i = 0; i < batch.episodes.size(); ++i)
-        if (auto failure = verify::take_failure(failure_file(i)))
-            batch.on_failure(i, *std::move(failure));
+        if (auto failure = take_failure(failure_file(i))) batch.on_failure(i, *std::move(failure));
 }
 
-verify::Player player_of(const verify::Runner& runner) {
-    const auto difference_in = [&](const verify::Episode& episode) {
+Player player_of(const Runner& runner) {
+    const auto difference_in = [&](const Episode& episode) {
         return runner.workers.difference_in(
-            runner.subject.setup.secrets(), [&](const adapter::KeptFiles& kept) {
+            runner.subject.setup.secrets(), [&](const KeptFiles& kept) {
                 const auto played = runner.play(episode, kept);
                 return played ? std::optional(played->common()) : std::nullopt;
             });
     };
-    return {[&](const verify::Batch& batch) { play_batch(runner, batch); }, difference_in};
+    return {[&](const Batch& batch) { play_batch(runner, batch); }, difference_in};
 }
 
-void search(verify::Report& report, verify::Runner& runner, const VerifyArguments& arguments) {
-    const SeedsArguments& exploring = arguments.exploring;
-    Progress progress("verify");
-    StatusLine line;
+void search(Report& report, Runner& runner, const VerifyArguments& arguments) {
+    const episodes::SeedsArguments& exploring = arguments.exploring;
+    cli::Progress progress("verify");
+    text::StatusLine line;
     bool is_waiting = false;
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& now) {
         if (stage.empty() && !is_waiting) return progress.show(now);
@@ -180,23 +178,21 @@ void search(verify::Report& report, verify::Runner& runner, const VerifyArgument
         quiet_until = now + between_notices;
         progress.finish();
         line.finish();
-        fmt::print(stderr, "verify: {}\n", harness::printable(notice));
+        fmt::print(stderr, "verify: {}\n", text::printable(notice));
     };
     const auto estimate = [&](std::uint64_t runs, Duration processor) {
-        if (processor < long_search || runs <= verify::most_runs_of_first_part ||
-            !exploring.budget.empty())
+        if (processor < long_search || runs <= most_runs_of_first_part || !exploring.budget.empty())
             return;
         progress.finish();
         line.finish();
         fmt::print(stderr,
                    "verify: this search plans {} runs, and about {} processor minutes. --max-runs "
                    "{} tries only the most promising cases, and --shard 1/4 a quarter of all\n",
-                   harness::grouped(runs), processor.ns / seconds(60).ns,
-                   verify::most_runs_of_first_part);
+                   text::grouped(runs), processor.ns / seconds(60).ns, most_runs_of_first_part);
     };
     verify::search(report, runner.subject, player_of(runner),
                    {arguments.most_runs,
-                    checked_time(exploring.budget),
+                    episodes::checked_time(exploring.budget),
                     {exploring.first_seed, exploring.seeds.value_or(0)},
                     arguments.most_faults,
                     arguments.keeps_going,
@@ -213,24 +209,24 @@ void search(verify::Report& report, verify::Runner& runner, const VerifyArgument
 }  // namespace
 
 ExitCode run_verify(const VerifyArguments& arguments) {
-    const SeedsArguments& exploring = arguments.exploring;
-    const auto fail = [](const Error& error) { return live_error(error, "verify"); };
+    const episodes::SeedsArguments& exploring = arguments.exploring;
+    const auto fail = [](const Error& error) { return episodes::live_error(error, "verify"); };
     const auto options = options_of(arguments);
-    const auto subject = options ? verify::subject_of(options.value()) : options.error();
+    const auto subject = options ? subject_of(options.value()) : options.error();
     if (!subject) return fail(subject.error());
-    if (const auto fits = check_seeds(exploring.first_seed,
-                                      std::max<std::uint64_t>(1, exploring.seeds.value_or(0)));
+    if (const auto fits = cli::check_seeds(exploring.first_seed,
+                                           std::max<std::uint64_t>(1, exploring.seeds.value_or(0)));
         !fits)
         return fail(fits.error());
-    const auto shard = shard_of("verify", exploring.shard, UINT32_MAX);
+    const auto shard = cli::shard_of("verify", exploring.shard, UINT32_MAX);
     if (!shard) return fail(shard.error());
-    auto files = ReportFiles::open(arguments.json, arguments.junit);
+    auto files = episodes::ReportFiles::open(arguments.json, arguments.junit);
     if (!files) return fail(files.error());
 
     const harness::StopSignals signals;
-    verify::Report report = empty_report(subject.value(), shard.value());
-    verify::Runner runner{subject.value(),
-                          {jobs_of(exploring.jobs), checked_time(exploring.watchdog)}};
+    Report report = empty_report(subject.value(), shard.value());
+    Runner runner{subject.value(),
+                  {cli::jobs_of(exploring.jobs), episodes::checked_time(exploring.watchdog)}};
     const auto work = runner.workers.make_folder();
     report.error = work ? sandbox::why_unavailable() : work.error().message;
     if (report.error.empty()) search(report, runner, arguments);
@@ -241,55 +237,57 @@ ExitCode run_verify(const VerifyArguments& arguments) {
         !rdrand.empty() && !report.doubt.contains(rdrand))
         report.warnings.insert(rdrand);
     if (report.takes_turns) runner.workers.jobs = 1;
-    const Teller tell{harness::printing_for(STDOUT_FILENO, exploring.verbose),
-                      arguments.json == "-" || arguments.junit == "-"};
+    const episodes::Teller tell{text::printing_for(STDOUT_FILENO, exploring.verbose),
+                                arguments.json == "-" || arguments.junit == "-"};
     if (report.error.empty() || !report.cases.empty()) tell(summary_text(report, tell.printing));
-    tell_findings(report, tell, [&](adapter::Finding& finding) {
-        work_out(
-            finding, runner.workers,
-            exploring.no_shrink ? std::nullopt : std::optional(checked_time(exploring.shrink_for)));
+    tell_findings(report, tell, [&](Finding& finding) {
+        episodes::work_out(finding, runner.workers,
+                           exploring.no_shrink
+                               ? std::nullopt
+                               : std::optional(episodes::checked_time(exploring.shrink_for)));
     });
-    if (!report.error.empty()) fail(error_of(report.error));
+    if (!report.error.empty()) fail(cli::error_of(report.error));
     return files.value().write(report);
 }
 
-bool merges_searches(const MergeArguments& arguments) {
+bool merges_searches(const gate::command::MergeArguments& arguments) {
     std::error_code unknown;
     return arguments.out.empty() && arguments.rates.empty() &&
            std::ranges::any_of(arguments.directories, [&](const std::string& path) {
-               return std::filesystem::is_regular_file(path, unknown) && verify::is_report(path);
+               return std::filesystem::is_regular_file(path, unknown) && is_report(path);
            });
 }
 
-ExitCode merge_searches(const MergeArguments& arguments) {
-    auto merged = verify::merged_report(arguments.directories, arguments.partial);
-    if (!merged) return bad_input(merged.error());
-    verify::Report& report = merged.value();
-    auto files = ReportFiles::open(arguments.json, arguments.junit, arguments.directories);
-    if (!files) return bad_input(files.error());
-    const Teller tell{harness::printing_for(STDOUT_FILENO, arguments.verbose),
-                      arguments.json == "-" || arguments.junit == "-"};
+ExitCode merge_searches(const gate::command::MergeArguments& arguments) {
+    auto merged = merged_report(arguments.directories, arguments.partial);
+    if (!merged) return cli::bad_input(merged.error());
+    Report& report = merged.value();
+    auto files =
+        episodes::ReportFiles::open(arguments.json, arguments.junit, arguments.directories);
+    if (!files) return cli::bad_input(files.error());
+    const episodes::Teller tell{text::printing_for(STDOUT_FILENO, arguments.verbose),
+                                arguments.json == "-" || arguments.junit == "-"};
     tell(summary_text(report, tell.printing));
-    tell_findings(report, tell, [](adapter::Finding&) {});
-    if (!report.error.empty()) live_error(error_of(report.error), "verify");
+    tell_findings(report, tell, [](Finding&) {});
+    if (!report.error.empty()) episodes::live_error(cli::error_of(report.error), "verify");
     return files.value().write(report);
 }
 
-bool replays_application(const ReplayArguments& arguments) {
-    return verify::is_application_repro(arguments.file);
+bool replays_application(const repro::command::ReplayArguments& arguments) {
+    return is_application_repro(arguments.file);
 }
 
-ExitCode replay_application(const ReplayArguments& arguments) {
-    verify::ApplicationRepro repro;
-    return replay_episode(arguments, repro);
+ExitCode replay_application(const repro::command::ReplayArguments& arguments) {
+    ApplicationRepro repro;
+    return episodes::replay_episode(arguments, repro);
 }
 
-bool shrinks_application(const ShrinkArguments& arguments) {
-    return verify::is_application_repro(path_of(arguments.scenario));
+bool shrinks_application(const repro::command::ShrinkArguments& arguments) {
+    return is_application_repro(cli::path_of(arguments.scenario));
 }
 
-ExitCode shrink_application(const ShrinkArguments& arguments) {
-    return shrink_episode(arguments, std::make_shared<verify::ApplicationRepro>());
+ExitCode shrink_application(const repro::command::ShrinkArguments& arguments) {
+    return episodes::shrink_episode(arguments, std::make_shared<ApplicationRepro>());
 }
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::verify::command

@@ -10,14 +10,14 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::cli {
+namespace lockstep::real::verify::command {
 
 inline constexpr std::uint64_t usual_seeds = 16;
 
 struct VerifyArguments {
     std::vector<std::string> servers;
     std::vector<std::string> services;
-    verify::Options subject;
+    Options subject;
     std::string stop_after;
     std::string longest_pause;
     std::string longest_outage;
@@ -26,18 +26,18 @@ struct VerifyArguments {
     bool keeps_going = false;
     std::optional<std::uint64_t> most_runs;
     std::uint64_t most_faults = 2;
-    SeedsArguments exploring{.seeds = usual_seeds};
+    episodes::SeedsArguments exploring{.seeds = usual_seeds};
     std::string json;
     std::string junit;
 };
 
 ExitCode run_verify(const VerifyArguments& arguments);
 
-bool merges_searches(const MergeArguments& arguments);
-ExitCode merge_searches(const MergeArguments& arguments);
-bool replays_application(const ReplayArguments& arguments);
-ExitCode replay_application(const ReplayArguments& arguments);
-bool shrinks_application(const ShrinkArguments& arguments);
-ExitCode shrink_application(const ShrinkArguments& arguments);
+bool merges_searches(const gate::command::MergeArguments& arguments);
+ExitCode merge_searches(const gate::command::MergeArguments& arguments);
+bool replays_application(const repro::command::ReplayArguments& arguments);
+ExitCode replay_application(const repro::command::ReplayArguments& arguments);
+bool shrinks_application(const repro::command::ShrinkArguments& arguments);
+ExitCode shrink_application(const repro::command::ShrinkArguments& arguments);
 
-}  // namespace lockstep::cli
+}  // namespace lockstep::real::verify::command

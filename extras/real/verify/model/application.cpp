@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 std::vector<std::string> program_names(std::size_t workers, std::size_t services) {
     std::vector<std::string> names;
@@ -12,4 +12,4 @@ std::vector<std::string> program_names(std::size_t workers, std::size_t services
     return names;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -12,7 +12,7 @@
 #include <vector>
 
 /// `lockstep verify`: runs a user's unmodified programs, and lets the user's check judge the data.
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Outlasts a lease of a day.
 inline constexpr Duration usual_longest_pause = seconds(3'600) * 25;
@@ -103,4 +103,4 @@ struct Application {
 /// "worker-a", "worker-b" and so on, and then "service-a" and so on. Has at most 26 of each.
 std::vector<std::string> program_names(std::size_t workers, std::size_t services);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// The groups into which the search sorts its test cases. Earlier groups are more likely to find a
 /// bug. docs/test-your-program.md calls the last three groups "the rest".
@@ -51,4 +51,4 @@ struct Coverage {
     Count all() const { return from(Part::Likeliest); }
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -12,12 +12,12 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// The programs under test.
 struct Subject {
     Options options{};
-    adapter::Setup setup{};  ///< has the servers as its parts
+    Setup setup{};  ///< has the servers as its parts
     Application application{};
 };
 
@@ -51,18 +51,18 @@ struct Episode {
 struct OwnResult {
     Observed observed{};
     /// With Observed::recovery: the verdict of the hasty run, whose story and digest this has.
-    adapter::Verdict excused{};
+    Verdict excused{};
 };
 
 /// The whole result of a run. Do not add data members here: only the two base classes are
 /// serialized and sent between processes. Add them to OwnResult.
-struct RunResult : adapter::EpisodeResult, OwnResult {
+struct RunResult : EpisodeResult, OwnResult {
     std::uint64_t requests() const {
         return std::accumulate(observed.requests.begin(), observed.requests.end(),
                                std::uint64_t{0});
     }
 };
-using Played = adapter::PlayedAs<RunResult>;
+using Played = PlayedAs<RunResult>;
 
 /// Returns the members that lockstep::packed() serializes.
 inline auto members_of(OwnResult& one) {
@@ -70,13 +70,13 @@ inline auto members_of(OwnResult& one) {
     return std::tie(observed, excused);
 }
 inline auto members_of(RunResult& one) {
-    static_assert(sizeof(RunResult) == sizeof(adapter::EpisodeResult) + sizeof(OwnResult));
-    return std::tie(static_cast<adapter::EpisodeResult&>(one), static_cast<OwnResult&>(one));
+    static_assert(sizeof(RunResult) == sizeof(EpisodeResult) + sizeof(OwnResult));
+    return std::tie(static_cast<EpisodeResult&>(one), static_cast<OwnResult&>(one));
 }
 
 /// True if the user's check or --fail-on has objected, and not Lockstep.
-inline bool is_users_objection(adapter::Outcome outcome) {
-    return outcome == adapter::Outcome::CheckFailed || outcome == adapter::Outcome::AssertionFailed;
+inline bool is_users_objection(Outcome outcome) {
+    return outcome == Outcome::CheckFailed || outcome == Outcome::AssertionFailed;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <charconv>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// In the order of Moment.
@@ -70,7 +70,7 @@ std::optional<RequestFault> fault_in(const std::string& text,
     if (strikes_all) words.pop_back();
     std::optional<Duration> delay = Duration();
     if (words.size() >= 8 && words[words.size() - 2] == "delayed") {
-        delay = harness::read_length(words.back());
+        delay = text::read_length(words.back());
         words.resize(words.size() - 2);
     }
     const bool has_length =
@@ -80,7 +80,7 @@ std::optional<RequestFault> fault_in(const std::string& text,
     const auto kind = place_in(fault_table, words[0], &FaultTraits::own_name);
     const auto moment = place_in(moment_names, words[2]);
     const auto program = place_in(programs, words[5]);
-    const std::optional<Duration> lasts = has_length ? harness::read_length(words[7]) : Duration();
+    const std::optional<Duration> lasts = has_length ? text::read_length(words[7]) : Duration();
     if (!kind || !moment || !program || !lasts || !delay) return std::nullopt;
     return if_possible({static_cast<FaultKind>(*kind), *program, static_cast<Moment>(*moment),
                         count_in(words[3]), *lasts, strikes_all, *delay});
@@ -97,4 +97,4 @@ std::optional<Turn> turn_in(const std::string& text, const std::vector<std::stri
     return Turn{*program, count_in(words[1])};
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

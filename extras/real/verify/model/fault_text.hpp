@@ -7,7 +7,7 @@
 #include <vector>
 
 /// How repros keep the choices of the search. `programs` are the names of program_names().
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Formats the fault. Examples:
 /// "pause at receive 3 of worker-a for 2s"
@@ -23,4 +23,4 @@ std::optional<RequestFault> if_possible(const RequestFault& fault);
 std::string text_of(const Turn& turn, const std::vector<std::string>& programs);
 std::optional<Turn> turn_in(const std::string& text, const std::vector<std::string>& programs);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

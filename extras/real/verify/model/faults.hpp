@@ -9,7 +9,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 enum class FaultKind : std::uint8_t {
     Pause,
@@ -215,4 +215,4 @@ inline auto members_of(Choices& one) {
                     has_faults_after_work);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -11,7 +11,7 @@
 #include <vector>
 
 /// What a run tells the search. Times count from the end of the setup.
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// One time that a program or its server has sent bytes, or the start or end of a call on a shared
 /// file. No decoder has a part in it, so the same faults can strike in every encoding.
@@ -181,4 +181,4 @@ inline auto members_of(Observed& one) {
                     attempts, endless, complaint, doubt, outputs);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -15,7 +15,7 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 static std::string key_of(const Episode& episode) {
     return fmt::format("{} {} {} ", episode.seed, episode.jitters, episode.has_one_copy) +
@@ -23,8 +23,8 @@ static std::string key_of(const Episode& episode) {
            scenario::fault_tables(episode.faults);
 }
 
-static harness::ScenarioSize size_of(const Subject& subject, const Episode& episode,
-                                     const RunResult& result) {
+static repro::ScenarioSize size_of(const Subject& subject, const Episode& episode,
+                                   const RunResult& result) {
     return {faults_in(episode), static_cast<std::uint32_t>(subject.setup.servers()),
             static_cast<std::uint32_t>(episode.clients), 1, result.failed_at};
 }
@@ -45,23 +45,23 @@ std::string group_of(const RunResult& failure) {
     return group.empty() ? failure.kind : shortened(group, 200);
 }
 
-adapter::Repro::Words ApplicationRepro::words() const {
+real::Repro::Words ApplicationRepro::words() const {
     return {"verify",
             "verify",
             episode.seed,
-            adapter::labelled("command", command_line_of(subject)),
+            labelled("command", command_line_of(subject)),
             "To try all requests, run `lockstep verify` again",
             "Run `lockstep verify` again"};
 }
 
-std::optional<adapter::Played> ApplicationRepro::play(const adapter::Workers& workers,
-                                                      const adapter::KeptFiles& kept) const {
+std::optional<real::Played> ApplicationRepro::play(const Workers& workers,
+                                                   const KeptFiles& kept) const {
     std::optional<Played> played = Runner{subject, workers}.play(episode, kept);
     if (!played) return std::nullopt;
     if (!played->failed() && played->result.requests() == 0)
-        played->result.verdict = {adapter::Outcome::DidNotHit, "no program made a request"};
+        played->result.verdict = {Outcome::DidNotHit, "no program made a request"};
     if (const std::optional<Recovery> recovery = played->result.observed.recovery)
-        played->result.verdict = {adapter::Outcome::NotTested,
+        played->result.verdict = {Outcome::NotTested,
                                   fmt::format("the run fails, and passes only with {} more than "
                                               "--for, so a search calls it inconclusive",
                                               length_text(recovery->given))};
@@ -69,8 +69,8 @@ std::optional<adapter::Played> ApplicationRepro::play(const adapter::Workers& wo
 }
 
 /// A change of the program may have added or removed requests.
-adapter::Repro::Variant ApplicationRepro::play_variant(const adapter::Workers& workers,
-                                                       std::int64_t number) const {
+real::Repro::Variant ApplicationRepro::play_variant(const Workers& workers,
+                                                    std::int64_t number) const {
     constexpr std::int64_t shifts = 10;
     ApplicationRepro other = *this;
     if (number > shifts || episode.choices.faults.empty()) {
@@ -85,8 +85,8 @@ adapter::Repro::Variant ApplicationRepro::play_variant(const adapter::Workers& w
         other.play(workers, {})};
 }
 
-void ApplicationRepro::explain(adapter::Finding& finding, const adapter::Workers& workers,
-                               const harness::ShrinkOptions* shrinking) {
+void ApplicationRepro::explain(Finding& finding, const Workers& workers,
+                               const repro::ShrinkOptions* shrinking) {
     finding.names_seed = false;
     if (!finding.excuse.empty()) return;
     if (shrinking != nullptr) shrink(finding, workers, *shrinking);
@@ -96,13 +96,13 @@ void ApplicationRepro::explain(adapter::Finding& finding, const adapter::Workers
 }
 
 /// Its faults are few, and tied to requests. So they only go away, or get shorter.
-void ApplicationRepro::shrink(adapter::Finding& finding, const adapter::Workers& workers,
-                              const harness::ShrinkOptions& shrinking) {
+void ApplicationRepro::shrink(Finding& finding, const Workers& workers,
+                              const repro::ShrinkOptions& shrinking) {
     const Runner runner{subject, workers};
     episode.evidence.clear();
     if (!failure) failure = runner.play(episode).value_or(Played()).result;
     if (failure->kind != finding.kind) return;
-    adapter::Shrinker best(runner, episode, *failure, shrinking);
+    Shrinker best(runner, episode, *failure, shrinking);
     if (!finding.group.empty())
         best.is_alike = [&](const RunResult& other) { return group_of(other) == finding.group; };
     while (best.take_first_of(simpler_episodes(best.episode))) {
@@ -125,11 +125,11 @@ void ApplicationRepro::shrink(adapter::Finding& finding, const adapter::Workers&
         finding.faults.push_back(text_of(fault, subject.setup.client_names));
     for (const sim::Fault& fault : episode.faults)
         finding.faults.push_back(
-            fmt::format("from {}: {}", harness::span_text(fault.start), fault.label()));
+            fmt::format("from {}: {}", text::span_text(fault.start), fault.label()));
 }
 
-std::string ApplicationRepro::why_idle(const adapter::EpisodeResult& result) const {
-    return result.verdict.outcome == adapter::Outcome::DidNotHit ? result.verdict.text : "";
+std::string ApplicationRepro::why_idle(const EpisodeResult& result) const {
+    return result.verdict.outcome == Outcome::DidNotHit ? result.verdict.text : "";
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

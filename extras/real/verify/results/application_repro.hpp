@@ -3,10 +3,10 @@
 #include "extras/real/episodes/repro.hpp"
 #include "extras/real/verify/model/episode.hpp"
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// The repro of `lockstep verify`.
-struct ApplicationRepro final : adapter::Repro {
+struct ApplicationRepro final : real::Repro {
     ApplicationRepro() = default;
     ApplicationRepro(Subject tested, Episode failed, RunResult result)
         : subject(std::move(tested)), episode(std::move(failed)), failure(std::move(result)) {}
@@ -15,22 +15,20 @@ struct ApplicationRepro final : adapter::Repro {
     std::string text() const override;
     std::optional<Error> read(const std::string& path) override;
     std::optional<Error> prepare(const std::string& path) override;
-    const adapter::Setup& setup() const override { return subject.setup; }
+    const Setup& setup() const override { return subject.setup; }
     Words words() const override;
-    std::optional<adapter::Played> play(const adapter::Workers& workers,
-                                        const adapter::KeptFiles& kept) const override;
-    Variant play_variant(const adapter::Workers& workers, std::int64_t number) const override;
-    void explain(adapter::Finding& finding, const adapter::Workers& workers,
-                 const harness::ShrinkOptions* shrinking) override;
-    std::string why_idle(const adapter::EpisodeResult& result) const override;
+    std::optional<real::Played> play(const Workers& workers, const KeptFiles& kept) const override;
+    Variant play_variant(const Workers& workers, std::int64_t number) const override;
+    void explain(Finding& finding, const Workers& workers,
+                 const repro::ShrinkOptions* shrinking) override;
+    std::string why_idle(const EpisodeResult& result) const override;
 
     Subject subject;  ///< until prepare(), it has only the options and the calm pace
     Episode episode;
     std::optional<RunResult> failure;  ///< saves explain() a run
 
 private:
-    void shrink(adapter::Finding& finding, const adapter::Workers& workers,
-                const harness::ShrinkOptions& shrinking);
+    void shrink(Finding& finding, const Workers& workers, const repro::ShrinkOptions& shrinking);
 };
 
 /// For --keep-going: the check's last line, with # in place of its numbers.
@@ -39,4 +37,4 @@ std::string group_of(const RunResult& failure);
 /// False also for a file that is no repro at all.
 bool is_application_repro(const std::string& path);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

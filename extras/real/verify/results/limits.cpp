@@ -6,10 +6,10 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 std::vector<std::string> options_that_limit(const Runner& runner, const Episode& episode,
-                                            adapter::Outcome outcome) {
+                                            Outcome outcome) {
     const auto has = [&](bool (*is_kind)(FaultKind), sim::FaultKind timed,
                          Duration longer_than = {}) {
         return std::ranges::count(episode.faults, timed, &sim::Fault::kind) > 0 ||
@@ -42,7 +42,7 @@ std::vector<std::string> options_that_limit(const Runner& runner, const Episode&
     patient.recoveries = recoveries_between(application.longest_recovery(), Duration::max());
     if (application.stop_after == Duration() || patient.recoveries.empty() ||
         (!episode.has_faults() && !episode.choices.is_serial) ||
-        (outcome != adapter::Outcome::CheckFailed && outcome != adapter::Outcome::Crashed))
+        (outcome != Outcome::CheckFailed && outcome != Outcome::Crashed))
         return all;
     const auto observed = [&](const Episode& other) {
         return runner.play(other).value_or(Played()).result.observed;
@@ -62,7 +62,7 @@ std::vector<std::string> options_that_limit(const Runner& runner, const Episode&
                 ? "But the workers do nothing new in that time, so --longest-recovery may only "
                   "hide the failure."
                 : fmt::format("If that is soon enough, add --longest-recovery {}.",
-                              adapter::option_text(recovery->given))));
+                              option_text(recovery->given))));
     return all;
 }
 
@@ -77,4 +77,4 @@ std::string limits_text(const Application& application) {
     return joined(all, "; ");
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <optional>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 std::optional<RequestFault> as_request_fault(const sim::Fault& fault,
@@ -42,4 +42,4 @@ void migrate_faults(ApplicationRepro& repro, const std::vector<std::string>& pro
         }
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

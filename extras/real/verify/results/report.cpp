@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 constexpr const char* only_if_named = "optional";
@@ -83,12 +83,12 @@ std::uint64_t Report::fired(std::string_view kind) const {
 
 std::uint64_t Report::failures_set_aside() const {
     std::uint64_t sum = 0;
-    for (const adapter::Finding& finding : set_aside) sum += finding.runs.size();
+    for (const Finding& finding : set_aside) sum += finding.runs.size();
     return sum;
 }
 
 std::uint64_t Report::failures_cut_short() const {
-    const auto found = std::ranges::find(set_aside, cut_short_group, &adapter::Finding::group);
+    const auto found = std::ranges::find(set_aside, cut_short_group, &Finding::group);
     return found == set_aside.end() ? 0 : found->runs.size();
 }
 
@@ -178,7 +178,7 @@ bool Report::lacks_only_runs() const {
 harness::ExitCode Report::exit_code() const {
     using enum harness::ExitCode;
     if (failed() > 0) return Violated;
-    if (!error.empty()) return adapter::is_own_bug(error) ? Inconclusive : BadInput;
+    if (!error.empty()) return is_own_bug(error) ? Inconclusive : BadInput;
     if (!doubt.empty()) return Inconclusive;
     if (interrupted || !coverage.is_listed || coverage[Part::Likeliest].left > 0 ||
         !numbers_with(cases, "timed-out").empty() || failures_cut_short() > 0)
@@ -186,4 +186,4 @@ harness::ExitCode Report::exit_code() const {
     return doubts().empty() ? AsExpected : Inconclusive;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

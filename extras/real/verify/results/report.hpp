@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
-struct CaseRow : adapter::RunRow {
+struct CaseRow : RunRow {
     std::uint64_t requests = 0;
     bool is_random = false;
     std::vector<FaultKind> kinds{};  ///< of its faults, unless it is random
@@ -25,7 +25,7 @@ struct CaseRow : adapter::RunRow {
 inline constexpr const char* cut_short_group = "cut-short";
 
 /// What has come of a search.
-struct Report : adapter::Tally {
+struct Report : Tally {
     std::uint64_t workers = 0;
     bool has_servers = true;
     bool stops_workers = false;     ///< --for
@@ -33,8 +33,8 @@ struct Report : adapter::Tally {
     std::uint64_t known_cases = 0;  ///< of all shards. A shard knows only those of the first run
     std::vector<CaseRow> cases{};
     Coverage coverage{};
-    std::uint64_t other_runs = 0;               ///< that are no cases, such as control runs
-    std::vector<adapter::Finding> set_aside{};  ///< one for each kind of excuse; none in a pass
+    std::uint64_t other_runs = 0;      ///< that are no cases, such as control runs
+    std::vector<Finding> set_aside{};  ///< one for each kind of excuse; none in a pass
     std::set<std::string> allowed_kinds{};
     std::set<std::string> listed_kinds{};  ///< those that have cases, or that --faults names
     std::string limits{};                  ///< see limits_text()
@@ -76,8 +76,8 @@ Result<Report> merged_report(const std::vector<std::string>& paths, bool is_part
 bool is_report(const std::string& path);
 
 /// The verdict, with what was tried and what is left.
-std::string summary_text(const Report& report, const harness::Printing& printing);
+std::string summary_text(const Report& report, const text::Printing& printing);
 std::string report_json(const Report& report);
 std::string report_junit(const Report& report);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

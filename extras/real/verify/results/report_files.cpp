@@ -9,17 +9,17 @@
 #include <sstream>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-using adapter::array_of;
-using adapter::ShardValue;
-using adapter::text_json;
-using adapter::truth_json;
-using harness::printable;
-using history::JsonObject;
+using real::ShardValue;
+using real::text_json;
+using real::truth_json;
+using text::array_of;
+using text::JsonObject;
+using text::printable;
 
-constexpr adapter::ShardFormat format_of_shards{5, adapter::migrate_shard_of_verify};
+constexpr ShardFormat format_of_shards{5, migrate_shard_of_verify};
 /// In the order of the file, which may end early.
 constexpr std::array stored_parts{Part::Likeliest,     Part::Groups,        Part::LookAlikes,
                                   Part::FurtherFaults, Part::Interleavings, Part::Infrastructure};
@@ -113,7 +113,7 @@ void add_shard(Report& report, ShardValue json) {
 }  // namespace
 
 bool is_report(const std::string& path) {
-    return adapter::shard_has(path, "workers");
+    return shard_has(path, "workers");
 }
 
 Result<Report> merged_report(const std::vector<std::string>& paths, bool is_partial) {
@@ -127,7 +127,7 @@ Result<Report> merged_report(const std::vector<std::string>& paths, bool is_part
         });
     if (!missing) return missing.error();
     for (auto* findings : {&report.findings, &report.set_aside})
-        for (adapter::Finding& finding : *findings) finding.names_seed = false;
+        for (Finding& finding : *findings) finding.names_seed = false;
     if (has_coverage) {
         report.coverage.missing_shards = missing.value();
         return report;
@@ -135,25 +135,25 @@ Result<Report> merged_report(const std::vector<std::string>& paths, bool is_part
     const std::uint64_t tried = report.cases.size();
     report.coverage[Part::Groups] = {tried, std::max(report.known_cases, tried) - tried};
     if (tried < report.known_cases && !is_partial && report.failed() == 0)
-        return adapter::ended_early(tried, report.known_cases);
+        return ended_early(tried, report.known_cases);
     return report;
 }
 
 std::string report_json(const Report& report) {
-    adapter::ShardFacts facts{.server = report.server,
-                              .exit_code = report.exit_code(),
-                              .has_servers = report.has_servers,
-                              .numbers = {1, report.known_cases},
-                              .runs = report.runs(),
-                              .doubts = report.doubts(),
-                              .not_tested = report.not_tested()};
+    ShardFacts facts{.server = report.server,
+                     .exit_code = report.exit_code(),
+                     .has_servers = report.has_servers,
+                     .numbers = {1, report.known_cases},
+                     .runs = report.runs(),
+                     .doubts = report.doubts(),
+                     .not_tested = report.not_tested()};
     facts.own.number("workers", report.workers)
         .number("format", format_of_shards.newest)
         .raw("cases", cases_json(report.coverage))
         .number("other_runs", report.other_runs)
         .raw("sampled", array_of(report.sampled(), text_json))
         .raw("warnings", array_of(report.warnings, text_json))
-        .raw("set_aside", array_of(report.set_aside, adapter::finding_json))
+        .raw("set_aside", array_of(report.set_aside, finding_json))
         .raw("strict", "true")
         .raw("stops_workers", truth_json(report.stops_workers))
         .raw("allowed_kinds", array_of(report.allowed_kinds, text_json))
@@ -173,16 +173,15 @@ std::string report_json(const Report& report) {
 }
 
 std::string report_junit(const Report& report) {
-    using CaseResult = harness::JunitCase::Result;
+    using CaseResult = text::JunitCase::Result;
     using harness::ExitCode;
-    harness::JunitSuite suite{report.server + ": " + report.clients, {}};
+    text::JunitSuite suite{report.server + ": " + report.clients, {}};
     const std::string range = report.shard ? "cases of shard " + to_string(*report.shard) : "cases";
     const auto add_error = [&](const char* kind, const std::string& text) {
-        suite.cases.push_back(adapter::junit_error(range, kind, text));
+        suite.cases.push_back(junit_error(range, kind, text));
     };
     for (const auto* findings : {&report.findings, &report.set_aside})
-        for (const adapter::Finding& finding : *findings)
-            suite.cases.push_back(junit_case(finding));
+        for (const Finding& finding : *findings) suite.cases.push_back(junit_case(finding));
     add_mishaps(suite, report, range, numbers_with(report.cases, "timed-out"));
     const std::uint64_t left = report.coverage.all().left;
     if (left > 0 && report.failed() == 0) {
@@ -199,7 +198,7 @@ std::string report_junit(const Report& report) {
         add_error("inconclusive", joined(report.doubts(), "; "));
     if (report.exit_code() == ExitCode::AsExpected)
         suite.cases.push_back({range, CaseResult::Passed, "", "", ""});
-    return harness::junit_text("lockstep verify", {std::move(suite)});
+    return text::junit_text("lockstep verify", {std::move(suite)});
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -10,7 +10,7 @@
 #include <charconv>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 using Texts = std::vector<std::string>;
@@ -34,7 +34,7 @@ Texts programs_in(const ApplicationRepro& repro) {
                          options.service.empty() ? 0 : options.copies);
 }
 
-adapter::ReproFile file_of(ApplicationRepro& repro, Lists& lists) {
+ReproFile file_of(ApplicationRepro& repro, Lists& lists) {
     Episode& episode = repro.episode;
     CalmPace& calm = repro.subject.application.calm;
     return {repro,
@@ -72,12 +72,11 @@ Lists lists_of(const ApplicationRepro& repro) {
     for (const auto& fault : choices.faults) lists.faults.push_back(text_of(fault, programs));
     for (const auto& turn : choices.order) lists.order.push_back(text_of(turn, programs));
     for (const unsigned route : choices.routes) lists.routes.push_back(std::to_string(route + 1));
-    for (const std::uint64_t hash : episode.evidence)
-        lists.evidence.push_back(adapter::digest_text(hash));
+    for (const std::uint64_t hash : episode.evidence) lists.evidence.push_back(digest_text(hash));
     return lists;
 }
 
-std::optional<Error> read_lists(const Lists& lists, const adapter::ReproFile& file,
+std::optional<Error> read_lists(const Lists& lists, const ReproFile& file,
                                 ApplicationRepro& repro) {
     const auto wrong = [&](const char* key, const std::string& found, const char* expected) {
         return file.wrong(key, expected, found);
@@ -91,8 +90,7 @@ std::optional<Error> read_lists(const Lists& lists, const adapter::ReproFile& fi
     Choices& choices = repro.episode.choices;
     for (const std::string& text : lists.starts)
         if (Duration& start = repro.episode.starts.emplace_back();
-            scenario::parse(text, start) || start < Duration() ||
-            start > adapter::longest_span_of_repro)
+            scenario::parse(text, start) || start < Duration() || start > longest_span_of_repro)
             return wrong("episode.starts", text, "0s to 720h");
     for (const std::string& text : lists.faults) {
         const auto fault = fault_in(text, programs);
@@ -134,7 +132,7 @@ std::string ApplicationRepro::text() const {
 std::optional<Error> ApplicationRepro::read(const std::string& path) {
     Lists lists;
     subject.application.calm.longest_pause = {};
-    adapter::ReproFile file = file_of(*this, lists);
+    ReproFile file = file_of(*this, lists);
     if (auto error = file.read(path, newest_format)) return error;
     if (subject.options.workers.empty()) return file.wrong("live.worker_1", "a command");
     if (auto error = read_lists(lists, file, *this)) return error;
@@ -158,4 +156,4 @@ std::optional<Error> ApplicationRepro::prepare(const std::string& path) {
     });
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -8,19 +8,19 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-using adapter::labelled;
-using harness::counted;
 using harness::ExitCode;
-using harness::grouped;
-using harness::Tone;
+using real::labelled;
+using text::counted;
+using text::grouped;
+using text::Tone;
 
 constexpr std::size_t most_requests_shown = 12;
 
 bool has_passed(const CaseRow& row) {
-    return row.result == name_of(adapter::Outcome::Passed);
+    return row.result == name_of(Outcome::Passed);
 }
 
 bool has_one_fault(const CaseRow& row) {
@@ -62,7 +62,7 @@ bool has_all_single_faults(const Report& report) {
     return further > 0 && further == coverage.all().left && coverage.missing_shards == 0;
 }
 
-std::string pass_text(const Report& report, const harness::Paint& paint) {
+std::string pass_text(const Report& report, const text::Paint& paint) {
     const std::string runs = counted(report.runs(), "run");
     if (const std::string rest = rest_text(report); !rest.empty())
         return fmt::format(
@@ -82,7 +82,7 @@ std::string failovers_text(const Report& report) {
                        found == report.faults.end() ? 0 : found->second.planned);
 }
 
-std::string answer_of(const Report& report, const harness::Paint& paint) {
+std::string answer_of(const Report& report, const text::Paint& paint) {
     const std::string runs = counted(report.runs(), "run");
     const std::string rest = rest_text(report);
     const bool hides_interruption = report.interrupted && report.exit_code() != ExitCode::Undecided;
@@ -158,7 +158,7 @@ std::string needed_text(const Report& report) {
     const Duration processor = report.processor / static_cast<std::int64_t>(report.runs()) *
                                static_cast<std::int64_t>(report.runs_for_verdict);
     return fmt::format("{}, and take about {} of processor time", text,
-                       harness::long_span_text(std::max(processor, seconds(1))));
+                       text::long_span_text(std::max(processor, seconds(1))));
 }
 
 std::string held_text(const Report& report) {
@@ -178,7 +178,7 @@ std::string held_text(const Report& report) {
 }
 
 /// Which requests of the first run have met which faults.
-std::string requests_text(const Report& report, const harness::Printing& printing) {
+std::string requests_text(const Report& report, const text::Printing& printing) {
     std::map<std::string, std::set<std::size_t>> kinds_at;
     for (const CaseRow& row : report.cases)
         if (has_passed(row) && !row.request.empty() && has_one_fault(row))
@@ -200,7 +200,7 @@ std::string requests_text(const Report& report, const harness::Printing& printin
         if (shown > 0)
             text += labelled("requests",
                              fmt::format("{} met {}:", grouped(requests.size()), faults.second),
-                             adapter::report_width(printing));
+                             report_width(printing));
         for (std::size_t i = 0; i < shown; ++i) text += labelled("", "  " + requests[i]);
     }
     if (hidden > 0) text += labelled("", fmt::format("  and {} more; --verbose shows all", hidden));
@@ -209,8 +209,8 @@ std::string requests_text(const Report& report, const harness::Printing& printin
 
 }  // namespace
 
-std::string summary_text(const Report& report, const harness::Printing& printing) {
-    const std::size_t width = adapter::report_width(printing);
+std::string summary_text(const Report& report, const text::Printing& printing) {
+    const std::size_t width = report_width(printing);
     const ExitCode code = report.exit_code();
     std::string text = answer_of(report, printing.paint) + "\n";
     if (const std::size_t end = report.doubt.find('\n'); end != std::string::npos)
@@ -240,4 +240,4 @@ std::string summary_text(const Report& report, const harness::Printing& printing
     return text + labelled("go on", may_go_on ? report.coverage.go_on : "");
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -20,14 +20,14 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-using adapter::EpisodeFiles;
-using adapter::FaultPlayer;
-using adapter::never;
-using adapter::Outcome;
-using adapter::Refusal;
+using real::EpisodeFiles;
+using real::FaultPlayer;
+using real::never;
+using real::Outcome;
+using real::Refusal;
 using enum Happening::Kind;
 using State = Crew::Program::State;
 
@@ -54,9 +54,9 @@ private:
     std::set<sandbox::NodeId> peers_;
 };
 
-class ApplicationRun final : public adapter::Cast {
+class ApplicationRun final : public Cast {
 public:
-    ApplicationRun(const Subject& subject, const Episode& episode, adapter::SimulatedEngine& engine,
+    ApplicationRun(const Subject& subject, const Episode& episode, SimulatedEngine& engine,
                    Patience patience)
         : site_{subject, subject.application, episode, engine},
           episode_(episode),
@@ -67,7 +67,7 @@ public:
     ApplicationRun& operator=(const ApplicationRun&) = delete;
 
     RunResult run(const EpisodeFiles& files) {
-        const adapter::Setup& setup = site_.subject.setup;
+        const Setup& setup = site_.subject.setup;
         if (setup.parts.back().server == nullptr)
             engine_.world().set_tap(engine_.server_node(setup.servers() - 1), &own_server_);
         engine_.start_servers();
@@ -104,7 +104,7 @@ public:
     }
     void kill(std::size_t client) override { crew_.on_killed(client); }
     void restart(std::size_t client) override { crew_.start_again(client); }
-    void tell(adapter::StoryLine line) override {
+    void tell(StoryLine line) override {
         site_.happenings.push_back(
             {line.ends_fault ? FaultEnds : FaultBegins, site_.now(), "", line.text});
         crew_.forget();
@@ -162,7 +162,7 @@ private:
     }
 
     static bool has_active_fault(const FaultPlayer& player) {
-        return std::ranges::count(player.played(), never, &adapter::PlayedFault::to) > 0;
+        return std::ranges::count(player.played(), never, &PlayedFault::to) > 0;
     }
 
     /// What the workers get beyond --for.
@@ -216,7 +216,7 @@ private:
     [[noreturn]] void refuse(std::size_t program, const std::string& what) {
         throw Refusal(fmt::format(
             "--{} {} {}\n{}{}", application().is_service(program) ? "service" : "worker",
-            harness::shell_word(site_.secrets.hidden_in_command(application().command_of(program))),
+            text::shell_word(site_.secrets.hidden_in_command(application().command_of(program))),
             what, engine_.transcript().last_lines(site_.name_of(program)), unreached()));
     }
 
@@ -355,7 +355,7 @@ private:
     }
 
     void conclude(const std::vector<Request>& requests, const EpisodeFiles& files) {
-        adapter::Verdict& verdict = result_.verdict;
+        Verdict& verdict = result_.verdict;
         Observed& observed = site_.observed;
         if (requests.empty() && episode_.clients > 0 && is_first_run() && observed.doubt.empty() &&
             verdict.outcome != Outcome::AssertionFailed) {
@@ -396,19 +396,18 @@ private:
                           now(),
                           result_.story};
         if (std::filesystem::exists(stem + ".toml"))
-            run.command = "lockstep replay " + harness::shell_word(stem + ".toml");
+            run.command = "lockstep replay " + text::shell_word(stem + ".toml");
         for (std::size_t i = 0; i < episode_.clients; ++i) run.workers.push_back(site_.name_of(i));
         for (std::size_t i = 0; i < site_.subject.setup.servers(); ++i)
             run.servers.push_back(server_name(site_.subject.setup, i));
-        if (!(live::private_file(path)
-              << timeline_of(run, requests, site_.happenings, site_.secrets))
+        if (!(private_file(path) << timeline_of(run, requests, site_.happenings, site_.secrets))
                  .flush())
             throw Refusal(path + ": cannot be written");
     }
 
     Site site_;
     const Episode& episode_;
-    adapter::SimulatedEngine& engine_;
+    SimulatedEngine& engine_;
     const Patience patience_;
     Prng jitter_;
     Crew crew_{site_};
@@ -441,15 +440,15 @@ RunResult play_once(const Subject& subject, const Episode& episode, const Episod
     for (const auto& entry : std::filesystem::directory_iterator(files.folder))
         std::filesystem::remove_all(entry);
     RunResult result;
-    std::unique_ptr<adapter::SimulatedEngine> engine;
+    std::unique_ptr<SimulatedEngine> engine;
     try {
-        engine = adapter::make_simulated_engine(
+        engine = make_simulated_engine(
             subject.setup, {episode.seed, files.folder, files.stem + ".log", files.trace});
         result = ApplicationRun(subject, episode, *engine, patience).run(files);
     } catch (...) {
-        result.error = adapter::caught_error();
-        if (std::ranges::count(subject.setup.parts, "mysql", &adapter::Setup::name) > 0)
-            result.error += live::mysql_advice(result.error);
+        result.error = caught_error();
+        if (std::ranges::count(subject.setup.parts, "mysql", &Setup::name) > 0)
+            result.error += mysql_advice(result.error);
     }
     if (engine == nullptr) return result;
     const sandbox::World& world = engine->world();
@@ -463,4 +462,4 @@ RunResult play_once(const Subject& subject, const Episode& episode, const Episod
     return result;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -2,7 +2,7 @@
 
 #include "extras/real/verify/model/episode.hpp"
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// How a failed run is repeated, to see whether the failure is Lockstep's own haste.
 struct Patience {
@@ -13,7 +13,7 @@ struct Patience {
 
 /// Makes one run as described by `episode`. First empties `files.folder`, which may hold files of
 /// an earlier run.
-RunResult play_once(const Subject& subject, const Episode& episode,
-                    const adapter::EpisodeFiles& files, Patience patience);
+RunResult play_once(const Subject& subject, const Episode& episode, const EpisodeFiles& files,
+                    Patience patience);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

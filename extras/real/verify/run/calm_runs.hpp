@@ -5,7 +5,7 @@
 #include <cstddef>
 
 /// The fault-free runs that the search, its control runs and its explanations share.
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// All programs start at once.
 inline Episode together(const Application& application) {
@@ -37,4 +37,4 @@ inline Episode in_turn(const Application& application, std::size_t leader, const
     return led_by(application, leader, gap, gap);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

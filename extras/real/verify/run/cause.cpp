@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// A request that a run has so often is part of a loop, whose length means little.
@@ -118,7 +118,7 @@ private:
     std::optional<bool> passes(const RunResult* result) {
         if (result == nullptr) return std::nullopt;
         if (is_failure(result->verdict.outcome)) return false;
-        if (result->verdict.outcome != adapter::Outcome::Passed) return std::nullopt;
+        if (result->verdict.outcome != Outcome::Passed) return std::nullopt;
         if (nearest_ == nullptr) nearest_ = &result->observed;
         return true;
     }
@@ -154,7 +154,7 @@ private:
                                          : "It needs no fault.");
         if (episode_.choices.is_serial && passes(together(application_)) == true) {
             sentences_.emplace_back("The same programs pass with another order of their requests.");
-        } else if (failure_.verdict.outcome == adapter::Outcome::Stuck &&
+        } else if (failure_.verdict.outcome == Outcome::Stuck &&
                    application_.stop_after == Duration()) {
             sentences_.emplace_back("If the workers are meant to run for ever, add --for 30s.");
         } else if (!episode_.starts.empty()) {
@@ -165,7 +165,7 @@ private:
         }
         if (nearest_ == nullptr && application_.stop_after > Duration() &&
             failure_.observed.work >= application_.stop_after &&
-            failure_.verdict.outcome == adapter::Outcome::CheckFailed)
+            failure_.verdict.outcome == Outcome::CheckFailed)
             sentences_.emplace_back("If the work may take longer than --for, raise that.");
     }
 
@@ -263,4 +263,4 @@ std::string listed(std::vector<std::string> words) {
     return joined(words) + " and " + last;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

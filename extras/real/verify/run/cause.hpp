@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 struct Cause {
     std::string text;                     ///< says only what a run has shown
@@ -25,4 +25,4 @@ Cause cause_of(const Application& application, const Episode& episode, const Run
 /// "a, b and c"
 std::string listed(std::vector<std::string> words);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

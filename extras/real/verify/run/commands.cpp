@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <sys/wait.h>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// For the setup, the check, and a server that starts again.
@@ -40,7 +40,7 @@ std::set<std::uint64_t> Commands::finish() {
 void Commands::await_servers() {
     for (const Duration limit = site_.now() + longest_command; !site_.engine.are_servers_ready();) {
         if (site_.now() > limit)
-            throw adapter::Refusal("a server did not get ready again after its restart");
+            throw Refusal("a server did not get ready again after its restart");
         pace_.wait_until(limit + seconds(1));
     }
 }
@@ -50,7 +50,7 @@ std::optional<int> Commands::run(const std::string& name, const std::string& com
     const sandbox::Started process = site_.start(command, machine());
     world.set_tap(site_.engine.client_node(machine()), this);
     last_lines_.clear();
-    adapter::LineBuffer output;
+    LineBuffer output;
     std::optional<int> status;
     for (const Duration limit = site_.now() + longest_command; !status && site_.now() < limit;) {
         pace_.wait_until(limit);
@@ -71,15 +71,15 @@ void Commands::set_up() {
     if (site_.application.setup.empty()) return;
     const std::optional<int> status = run("setup", site_.application.setup);
     if (status == 0) return;
-    throw adapter::Refusal(
-        fmt::format("--setup {}\n{}{}",
-                    status ? "ended with " + adapter::ending_text(*status)
-                           : "did not end within " + harness::long_span_text(longest_command),
-                    site_.engine.transcript().last_lines("setup"),
-                    unreached_text(site_, machine(), machine() + 1)));
+    throw Refusal(fmt::format("--setup {}\n{}{}",
+                              status
+                                  ? "ended with " + ending_text(*status)
+                                  : "did not end within " + text::long_span_text(longest_command),
+                              site_.engine.transcript().last_lines("setup"),
+                              unreached_text(site_, machine(), machine() + 1)));
 }
 
-adapter::Verdict Commands::check(bool is_first_run) {
+Verdict Commands::check(bool is_first_run) {
     constexpr std::size_t longest_line = 87;
     site_.observed.checked_at = site_.now();
     requests_of_setup_ = log_.requests();
@@ -99,7 +99,7 @@ adapter::Verdict Commands::check(bool is_first_run) {
         site_.observed.doubt = !status       ? "the check does not end"
                                : has_started ? "the check cannot reach its server"
                                              : "the check cannot be started";
-        return {adapter::Outcome::DidNotHit, site_.observed.doubt,
+        return {Outcome::DidNotHit, site_.observed.doubt,
                 site_.engine.transcript().last_lines("check") + unreached};
     }
     if (!site_.application.service.empty() && log_.requests() == requests_of_setup_)
@@ -109,9 +109,8 @@ adapter::Verdict Commands::check(bool is_first_run) {
                     "has used no server and no shared file; the service had ended by then"});
     if (last_lines_.empty())
         site_.tell({Happening::Kind::Judged, {}, "check", "fails, and prints nothing"});
-    return {
-        adapter::Outcome::CheckFailed,
-        status ? "the check ends with " + adapter::ending_text(*status) : "the check does not end"};
+    return {Outcome::CheckFailed,
+            status ? "the check ends with " + ending_text(*status) : "the check does not end"};
 }
 
 std::string unreached_text(const Site& site, std::size_t first_machine, std::size_t end) {
@@ -134,4 +133,4 @@ std::string unreached_text(const Site& site, std::size_t first_machine, std::siz
     return lines.empty() ? "" : "\n" + joined(lines, "\n");
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -12,7 +12,7 @@
 #include <set>
 #include <string>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Runs the setup and the check. No fault strikes them, but their requests name the data that
 /// matters.
@@ -25,7 +25,7 @@ public:
     /// Throws Refusal if it fails.
     void set_up();
     /// A check that cannot run in the first run is a mistake, and no finding.
-    adapter::Verdict check(bool is_first_run);
+    Verdict check(bool is_first_run);
     /// The hashes of the names in their requests. Call it once.
     std::set<std::uint64_t> finish();
     /// After finish(): those of the check alone.
@@ -49,4 +49,4 @@ private:
 /// Names what the programs of these machines have tried to reach in vain, each after a line break.
 std::string unreached_text(const Site& site, std::size_t first_machine, std::size_t end);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// A file that is made once and then left alone is only a mark. A lock is also filled, renewed or
@@ -46,4 +46,4 @@ bool may_have_asked_for_lock(std::string_view who, std::span<const Request> requ
         paths, [&](const std::string& path) { return is_lock_file(path, who, requests); });
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

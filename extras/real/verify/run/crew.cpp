@@ -9,7 +9,7 @@
 #include <csignal>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 using enum Happening::Kind;
@@ -203,7 +203,7 @@ void Crew::terminate(std::size_t number) {
     if (program.state != State::Running || program.killed_at) return;
     program.killed_at = site_.now() + grace_period;
     const sandbox::Pid first = program.process.id;
-    if (world().command_of(first).front() == adapter::in_shell("").command.front())
+    if (world().command_of(first).front() == in_shell("").command.front())
         for (const sandbox::Pid process : world().family_of(first))
             if (world().parent_of(process) == first) program.behind_shell.push_back(process);
     world().signal(first, SIGTERM);
@@ -270,11 +270,11 @@ void Crew::on_exit(std::size_t number, int status) {
     const bool has_failed =
         !is_stopping_ && !program.is_deployed && (status != 0 || is_service || gives_up);
     const Duration usual_rest = site_.episode.choices.is_serial ? rest_in_serial_run : first_rest;
-    program.last_failure = has_failed ? adapter::ending_text(status) : "";
+    program.last_failure = has_failed ? ending_text(status) : "";
     program.state = has_failed || program.is_deployed ? State::Down : State::Ended;
     program.starts_at = site_.now() + usual_rest;
     if (program.is_deployed)
-        site_.tell({Life, {}, site_.name_of(number), "ends with " + adapter::ending_text(status)});
+        site_.tell({Life, {}, site_.name_of(number), "ends with " + ending_text(status)});
     if (!has_failed) {
         last_change_ = site_.now();
         return;
@@ -512,4 +512,4 @@ std::vector<Request> Crew::finish() {
     return all;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Keeps workers and services running, as a supervisor would, and carries out the faults that
 /// strike their requests.
@@ -129,4 +129,4 @@ private:
 /// The workers start without the service if it does not listen after this time.
 inline constexpr Duration longest_start_of_service = seconds(120);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 using Pieces = std::vector<std::string_view>;
@@ -238,4 +238,4 @@ std::string excerpt_of(std::string_view text, std::size_t most) {
     return Excerpt(ShortIds().applied_to(text)).within(most);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

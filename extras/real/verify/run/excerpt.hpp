@@ -8,7 +8,7 @@
 #include <vector>
 
 /// Makes long requests and replies fit into a line.
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Shortens the UUIDs and hashes in some texts to eight digits, and keeps different ones apart.
 class ShortIds {
@@ -46,4 +46,4 @@ std::set<std::string_view> values_in(std::string_view text);
 /// Shortens a text that stands alone.
 std::string excerpt_of(std::string_view text, std::size_t most);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Returns "app.db" for "app.db-journal". Returns any other path as it is.
@@ -252,9 +252,8 @@ std::vector<Request> with_loops_folded(const std::vector<Request>& requests, con
 
 std::string rounds_text(const Request& request) {
     if (request.similar > 0)
-        return fmt::format(" (and {} similar)", harness::grouped(request.times() - 1));
-    return request.repeats == 0 ? ""
-                                : fmt::format(" ({} times)", harness::grouped(request.times()));
+        return fmt::format(" (and {} similar)", text::grouped(request.times() - 1));
+    return request.repeats == 0 ? "" : fmt::format(" ({} times)", text::grouped(request.times()));
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -7,7 +7,7 @@
 #include <vector>
 
 /// Makes one line of many requests. Requests are in the order in which they were sent.
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Shortens a list of requests for display: a request that a loop repeats appears only once.
 /// Request::repeats and Request::similar count the omitted repetitions.
@@ -25,4 +25,4 @@ std::vector<Request> with_databases_folded(const std::vector<Request>& requests,
 /// " (3 times)", " (and 2 similar)", or an empty text.
 std::string rounds_text(const Request& request);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// What has happened in a run of an application, besides its requests.
 struct Happening {
@@ -28,24 +28,23 @@ struct Happening {
 
 /// Returns the requests and the happenings in their order, with their ranks. Leaves out routine.
 /// `checked` is the data that the check has read.
-std::vector<adapter::StoryLine> story_of(const std::vector<Request>& requests,
-                                         const std::deque<Happening>& happenings,
-                                         const Secrets& secrets, const Names& checked);
+std::vector<StoryLine> story_of(const std::vector<Request>& requests,
+                                const std::deque<Happening>& happenings, const Secrets& secrets,
+                                const Names& checked);
 
 /// Moves the requests with these signatures ahead, the first ones furthest, and behind them the
 /// other requests on their data. See Episode::evidence.
-void rank_by_evidence(std::vector<adapter::StoryLine>& story,
-                      const std::vector<std::uint64_t>& evidence);
+void rank_by_evidence(std::vector<StoryLine>& story, const std::vector<std::uint64_t>& evidence);
 
 struct TimelineOfRun {
     std::vector<std::string> workers;
     std::vector<std::string> servers;
     std::string failure;  ///< empty after a pass
     Duration end;
-    std::vector<adapter::StoryLine> story;
+    std::vector<StoryLine> story;
     std::string command = {};  ///< that repeats the run; empty without a repro
 };
 std::string timeline_of(const TimelineOfRun& run, const std::vector<Request>& requests,
                         const std::deque<Happening>& happenings, const Secrets& secrets);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// With fresh words in each round, a loop would fill the memory.
@@ -73,4 +73,4 @@ bool is_cured_by_skip(const Observed& passed, const std::vector<Touch>& loops, D
     });
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

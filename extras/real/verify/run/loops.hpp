@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Collects evidence that a jump of simulated time (a "skip") has hidden a hang.
 ///
@@ -53,4 +53,4 @@ bool is_cured_by_skip(const Observed& passed, const std::vector<Touch>& loops, D
 /// Also true if a repeated request could not be decoded, because it may be a lease renewal.
 bool may_have_ended_lease(const Skip& skip);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

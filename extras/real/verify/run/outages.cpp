@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// A program that tries again without any pause would cost minutes. So later refusals are slow.
@@ -102,4 +102,4 @@ bool Outages::forbid_skips() const {
     });
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

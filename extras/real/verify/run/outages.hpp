@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Keeps programs from reaching a server. Unlike a cut, an outage delays no request: what is sent
 /// during it never arrives, and its connections are broken when it ends.
@@ -45,4 +45,4 @@ private:
     std::vector<Active> active_;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

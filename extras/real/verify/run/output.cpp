@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 constexpr std::size_t most_lines = 200;
@@ -16,11 +16,11 @@ constexpr std::size_t longest_last_line = 200;
 /// The lines of a stack trace would fill the screen.
 bool is_plain(const std::string& line) {
     return !line.empty() && line.front() != ' ' && line.front() != '\t' &&
-           !line.starts_with("Picked up JAVA_TOOL_OPTIONS") && !adapter::is_unindented_frame(line);
+           !line.starts_with("Picked up JAVA_TOOL_OPTIONS") && !is_unindented_frame(line);
 }
 
 bool names_error(std::string_view line) {
-    if (line.starts_with("at ") || adapter::is_unindented_frame(line)) return false;
+    if (line.starts_with("at ") || is_unindented_frame(line)) return false;
     for (const char* word : {"Exception:", "Error:", "error:", "SQLSTATE", "panic"})
         if (line.find(word) != line.npos) return true;
     return false;
@@ -118,7 +118,7 @@ void Output::read(sandbox::Channel& channel, bool is_muted) {
 void Output::finish_forbidden_line(sandbox::Channel& channel) {
     if (!unfinished_) return;
     sandbox::World& world = site_.engine.world();
-    const adapter::Time end = world.now() + milliseconds(1).ns;
+    const Time end = world.now() + milliseconds(1).ns;
     std::string rest;
     try {
         while (rest.find('\n') == rest.npos && channel.is_open() && world.now() < end) {
@@ -141,4 +141,4 @@ std::vector<std::string> Output::last_words() const {
     return lines;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Keeps the lines that tell why a program has ended: its last ones, without a stack trace.
 class LastWords {
@@ -49,7 +49,7 @@ private:
 
     Site& site_;
     const std::size_t program_;
-    adapter::LineBuffer buffer_;
+    LineBuffer buffer_;
     std::size_t lines_ = 0;         ///< ordinary output lines since the last forget() call
     std::size_t dead_threads_ = 0;  ///< reports of dead threads since the last forget() call
     LastWords last_;
@@ -62,4 +62,4 @@ private:
     std::optional<Unfinished> unfinished_;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 constexpr Duration quiet_before_jump = seconds(70);
@@ -113,4 +113,4 @@ void Pace::jump(Duration to) {
     awake_until_ = site_.now() + awake_between_jumps;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Lets time pass in a run. Idle servers and polling workers cost processor time. So if nothing new
 /// has happened for a while, all machines stand still while time jumps. That is a pause, so runs
@@ -59,4 +59,4 @@ private:
     std::optional<LastHour> unskipped_;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

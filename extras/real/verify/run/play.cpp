@@ -12,7 +12,7 @@
 #include <sstream>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Without time skips, the whole run is limited to `longest_unskipped`. A recovery gets at most 3/4
@@ -20,7 +20,7 @@ namespace {
 constexpr Duration longest_unskipped_recovery = longest_unskipped * 3 / 4;
 
 bool is_a_pass(const RunResult& result) {
-    return result.error.empty() && result.verdict.outcome == adapter::Outcome::Passed;
+    return result.error.empty() && result.verdict.outcome == real::Outcome::Passed;
 }
 
 /// Checks that the workers repaired the wrong data, and that the data did not merely expire.
@@ -30,8 +30,8 @@ bool is_a_pass(const RunResult& result) {
 /// the workers made the repair, and `patient` is returned. Otherwise the function tries the same
 /// comparison with shorter times. Returns std::nullopt if it finds no proof of a repair.
 std::optional<Observed> true_recovery(Duration longest, Observed patient, const Subject& subject,
-                                      const Episode& episode, const adapter::EpisodeFiles& files,
-                                      adapter::Outcome failure) {
+                                      const Episode& episode, const EpisodeFiles& files,
+                                      real::Outcome failure) {
     const auto passing = [&](Patience patience) -> std::optional<Observed> {
         RunResult result =
             play_once(subject, episode, {files.folder, files.folder / "patient"}, patience);
@@ -40,7 +40,7 @@ std::optional<Observed> true_recovery(Duration longest, Observed patient, const 
         return std::move(result.observed);
     };
     patient.recovery = Recovery{longest};
-    if (failure == adapter::Outcome::Crashed || !passing({.idle = longest})) return patient;
+    if (failure == real::Outcome::Crashed || !passing({.idle = longest})) return patient;
     for (const Duration shorter : shorter_pauses)
         if (shorter < longest && !passing({.idle = shorter})) return passing({.recovery = shorter});
     return std::nullopt;
@@ -48,13 +48,13 @@ std::optional<Observed> true_recovery(Duration longest, Observed patient, const 
 
 /// Tells the user that the failed run is repeated with more time, to see if the workers recover.
 /// This can take minutes of processor time.
-void announce_wait(const RunResult& failure, Duration longest, const adapter::EpisodeFiles& files) {
+void announce_wait(const RunResult& failure, Duration longest, const EpisodeFiles& files) {
     const std::string& complaint = failure.observed.complaint;
     std::ofstream(files.notice) << fmt::format(
         "{}{}. Waiting for a late recovery, for up to {} of simulated time. With "
         "--longest-recovery 0s, this is a failure at once\n",
-        failure.verdict.outcome == adapter::Outcome::CheckFailed ? "the check has failed"
-                                                                 : failure.verdict.text,
+        failure.verdict.outcome == real::Outcome::CheckFailed ? "the check has failed"
+                                                              : failure.verdict.text,
         complaint.empty() ? "" : " with `" + shortened(complaint, 80) + "`", length_text(longest));
 }
 
@@ -97,8 +97,7 @@ bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
 /// The repeated runs overwrite the log and timeline files. Returns false if these files no longer
 /// match `result`.
 bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
-                    const Subject& subject, const Episode& episode,
-                    const adapter::EpisodeFiles& files) {
+                    const Subject& subject, const Episode& episode, const EpisodeFiles& files) {
     for (const Duration& longest : recoveries) {
         RunResult later =
             play_once(subject, episode, {files.folder, files.stem, files.has_timeline},
@@ -188,8 +187,7 @@ void set_last_news(Observed& run, const Observed& longer) {
             run.recovery->last_news = std::max(run.recovery->last_news, after);
 }
 
-RunResult play_episode(const Subject& subject, const Episode& episode,
-                       const adapter::EpisodeFiles& files) {
+RunResult play_episode(const Subject& subject, const Episode& episode, const EpisodeFiles& files) {
     return play_episode(subject, WatchedEpisode{episode, {}}, files);
 }
 
@@ -201,8 +199,8 @@ std::optional<RunResult> take_failure(const std::filesystem::path& file) {
 }
 
 RunResult play_episode(const Subject& subject, const WatchedEpisode& watched,
-                       const adapter::EpisodeFiles& files) {
-    using adapter::Outcome;
+                       const EpisodeFiles& files) {
+    using real::Outcome;
     const Episode& episode = watched.episode;
     const Application& application = subject.application;
     RunResult result;
@@ -256,4 +254,4 @@ std::string why_episode_cannot_play(const Subject& subject, const Episode& episo
     return why_unplayable(episode.faults, subject.setup, episode.clients);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

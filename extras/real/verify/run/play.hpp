@@ -7,12 +7,11 @@
 #include <optional>
 #include <string>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Repeats a failed run with more patience, if its failure may be due to Lockstep's own haste.
 /// Needs a process of its own, as a sandbox::World does.
-RunResult play_episode(const Subject& subject, const Episode& episode,
-                       const adapter::EpisodeFiles& files);
+RunResult play_episode(const Subject& subject, const Episode& episode, const EpisodeFiles& files);
 
 /// An episode whose failure must outlive its process, which a limit or Ctrl-C may end while it
 /// waits for a late recovery.
@@ -21,7 +20,7 @@ struct WatchedEpisode {
     std::filesystem::path failure_file;  ///< exists from the failure on, unless the run then passes
 };
 RunResult play_episode(const Subject& subject, const WatchedEpisode& watched,
-                       const adapter::EpisodeFiles& files);
+                       const EpisodeFiles& files);
 /// Reads and removes a WatchedEpisode::failure_file. Returns std::nullopt if there is none.
 std::optional<RunResult> take_failure(const std::filesystem::path& file);
 
@@ -45,6 +44,6 @@ bool does_usual_work_late(const Observed& run, const Observed& first);
 /// of a full list, comes with time alone, and is no recovery.
 void set_last_news(Observed& run, const Observed& longer);
 
-using Runner = adapter::RunnerOf<Subject, Episode, RunResult>;
+using Runner = RunnerOf<Subject, Episode, RunResult>;
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

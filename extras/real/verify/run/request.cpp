@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <span>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 bool Request::names_any_of(const Names& wanted) const {
     return std::ranges::any_of(names, [&](std::uint64_t name) { return wanted.contains(name); });
@@ -26,4 +26,4 @@ std::string text_of(const Request& request, std::size_t most) {
     return (request.server.empty() ? "" : request.server + ": ") + excerpt_of(request.text, most);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

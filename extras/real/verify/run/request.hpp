@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Keys, tables and paths, each as its hash_of_name().
 using Names = std::set<std::uint64_t>;
@@ -65,4 +65,4 @@ struct Request {
 /// "redis: GET balance", with at most so many bytes of the request.
 std::string text_of(const Request& request, std::size_t most);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

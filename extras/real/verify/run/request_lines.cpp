@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// A shorter text always fits, so it need not be compared.
@@ -91,7 +91,7 @@ std::string RequestLines::text_of(const Request& request, bool is_important) con
     const std::string arrow = request.reply.empty() ? "" : " -> ";
     std::string rounds = rounds_text(request);
     if (request.is_failed_connection && request.until >= request.at + seconds(1))
-        rounds += " until " + harness::seconds_text(request.until.ns);
+        rounds += " until " + text::seconds_text(request.until.ns);
     const Excerpt text = excerpt(request, request.text);
     const Excerpt reply = excerpt(request, request.reply);
     const std::size_t width = is_important && request.changes.empty()
@@ -107,4 +107,4 @@ std::string RequestLines::text_of(const Request& request, bool is_important) con
     return line;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

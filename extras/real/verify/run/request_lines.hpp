@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// With the time and the name, a line of a story has at most 110 columns.
 inline constexpr std::size_t longest_story_line = 87;
@@ -39,4 +39,4 @@ private:
     std::vector<std::string_view> links_;  ///< those values
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

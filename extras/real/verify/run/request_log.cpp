@@ -11,7 +11,7 @@
 #include <span>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Bytes that follow each other more closely belong together, unless a decoder knows better.
@@ -390,4 +390,4 @@ std::vector<Hint> hints_of(const std::vector<const RequestLog*>& logs,
     return hints;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Decodes what one machine sends and gets. That gives requests for stories, and hints for the
 /// search. It also tells whether the machine still does anything new.
@@ -132,4 +132,4 @@ std::vector<Hint> hints_of(const std::vector<const RequestLog*>& logs,
                            const std::vector<Place>& places,
                            const std::set<std::uint64_t>& checked);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

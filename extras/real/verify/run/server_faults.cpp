@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Earlier writes, such as those of the setup, have reached the peers by then.
@@ -40,7 +40,7 @@ void ServerFaults::begin(const Traffic::Hit& hit) {
     tell(Happening::Kind::FaultBegins, one.server,
          std::string("is killed just after that reply") +
              (kind == FaultKind::Forget ? ", and loses all its data" : ""));
-    site_.engine.signal_server(one.server, adapter::Signal::Kill);
+    site_.engine.signal_server(one.server, Signal::Kill);
     one.step = Step::Down;
     if (kind != FaultKind::Forget) return;
     for (const char* name : {"appendonlydir", "appendonly.aof", "dump.rdb"})
@@ -89,7 +89,7 @@ ServerFaults::Step ServerFaults::cut_off_leader(Active& one) {
 /// Starts a planned failover with the FAILOVER command of Redis 6.2. The primary blocks writes
 /// until its replica has caught up, and then they swap roles.
 ServerFaults::Step ServerFaults::hand_over(const Active& one) {
-    adapter::ServerGroup& group = site_.engine.servers_of(one.part);
+    ServerGroup& group = site_.engine.servers_of(one.part);
     const bool has_begun =
         group.has_answered(one.server - one.first, {"FAILOVER TIMEOUT 1000\r\n", "+OK"});
     if (!has_begun && site_.now() - one.since < longest_hiccup) return one.step;
@@ -105,16 +105,16 @@ ServerFaults::Step ServerFaults::hand_over(const Active& one) {
 /// new primary because the message has a higher configuration epoch than theirs.
 ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
     constexpr std::uint64_t epochs_per_failover = 1'000;
-    adapter::ServerGroup& group = site_.engine.servers_of(one.part);
-    const std::size_t sentinels = group.nodes().size() - live::first_sentinel;
-    const std::size_t sender = live::first_sentinel + (one.sentinels_told + 1) % sentinels;
-    const live::Node& peer = group.nodes().at(sender);
-    const live::Node& primary = group.nodes().at(group.primary());
+    ServerGroup& group = site_.engine.servers_of(one.part);
+    const std::size_t sentinels = group.nodes().size() - first_sentinel;
+    const std::size_t sender = first_sentinel + (one.sentinels_told + 1) % sentinels;
+    const Node& peer = group.nodes().at(sender);
+    const Node& primary = group.nodes().at(group.primary());
     const std::string hello =
         fmt::format("PUBLISH __sentinel__:hello {0},{1},{2:040x},{3},{4},{5},{6},{3}\r\n",
                     peer.host, peer.ports[0], sender, (failovers_ + 1) * epochs_per_failover,
-                    live::primary_name, primary.host, primary.ports[0]);
-    if (group.has_answered(live::first_sentinel + one.sentinels_told, {hello, "\r\n"}))
+                    primary_name, primary.host, primary.ports[0]);
+    if (group.has_answered(first_sentinel + one.sentinels_told, {hello, "\r\n"}))
         ++one.sentinels_told;
     if (one.sentinels_told < sentinels && site_.now() - one.since < longest_election)
         return one.step;
@@ -128,8 +128,8 @@ ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
 ServerFaults::Step ServerFaults::close_connections(const Active& one) {
     const Duration waited = site_.now() - one.since;
     if (waited < one.hit.fault.lasts) return one.step;
-    adapter::ServerGroup& group = site_.engine.servers_of(one.part);
-    const live::Probe kill{"CLIENT KILL TYPE normal\r\nCLIENT KILL TYPE pubsub\r\n", ":"};
+    ServerGroup& group = site_.engine.servers_of(one.part);
+    const Probe kill{"CLIENT KILL TYPE normal\r\nCLIENT KILL TYPE pubsub\r\n", ":"};
     if (!group.has_answered(one.server - one.first, kill) &&
         waited < one.hit.fault.lasts + longest_election)
         return one.step;
@@ -140,7 +140,7 @@ ServerFaults::Step ServerFaults::close_connections(const Active& one) {
 
 /// Clients learn of a new primary from the sentinels, which know of it a little later.
 ServerFaults::Step ServerFaults::await_leader(const Active& one) {
-    adapter::ServerGroup& group = site_.engine.servers_of(one.part);
+    ServerGroup& group = site_.engine.servers_of(one.part);
     const bool is_planned = one.hit.fault.kind == FaultKind::PlannedFailover;
     const std::optional<std::size_t> leader =
         one.step == Step::Electing ? group.leader() : group.announced_primary();
@@ -150,7 +150,7 @@ ServerFaults::Step ServerFaults::await_leader(const Active& one) {
         return is_planned ? Step::Demoted : Step::Down;
     }
     if (one.step == Step::Electing &&
-        site_.subject.setup.parts[one.part].teamwork() == live::Teamwork::Failover) {
+        site_.subject.setup.parts[one.part].teamwork() == Teamwork::Failover) {
         group.set_primary(*leader);
         return is_planned ? Step::Publishing : Step::Announcing;
     }
@@ -168,7 +168,7 @@ ServerFaults::Step ServerFaults::next_step(Active& one) {
         case Step::CutOff:
             if (waited < one.hit.fault.lasts) return one.step;
             tell(Happening::Kind::FaultBegins, one.server, "is killed");
-            site_.engine.signal_server(one.server, adapter::Signal::Kill);
+            site_.engine.signal_server(one.server, Signal::Kill);
             set_cut(one, false);
             return Step::Electing;
         case Step::HandingOver:
@@ -215,4 +215,4 @@ bool ServerFaults::do_servers_work() const {
     });
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Injects faults into servers: restarts (with or without data loss), failovers, and silently
 /// dropped connections.
@@ -72,4 +72,4 @@ private:
     std::uint64_t failovers_ = 0;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

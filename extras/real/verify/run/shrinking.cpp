@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 std::size_t faults_in(const Episode& episode) {
     return episode.faults.size() + episode.choices.faults.size();
@@ -93,4 +93,4 @@ std::vector<Episode> shorter_episodes(const Episode& episode) {
     return all;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -6,7 +6,7 @@
 #include <vector>
 
 /// The candidates with which a failure is shrunk.
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Each lacks one fault, or has less of a chosen interleaving.
 std::vector<Episode> simpler_episodes(const Episode& episode);
@@ -22,4 +22,4 @@ std::vector<Episode> shorter_episodes(const Episode& episode);
 std::size_t faults_in(const Episode& episode);
 Episode without_fault(Episode episode, std::size_t fault);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 std::optional<std::size_t> Site::program_at(sandbox::NodeId node) const {
     const auto found = std::ranges::find(nodes, node);
@@ -31,17 +31,17 @@ void Site::put_away(const std::filesystem::path& path) const {
 sandbox::Started Site::start(const std::string& command, std::size_t machine) const {
     const sandbox::NodeId node = engine.client_node(machine);
     // The check is not under test, so it is told which Redis is the primary by now.
-    std::vector<live::Node> servers;
+    std::vector<Node> servers;
     for (std::size_t part = 0; part < subject.setup.parts.size(); ++part) {
-        const adapter::ServerGroup& group = engine.servers_of(part);
+        const ServerGroup& group = engine.servers_of(part);
         const auto first =
             servers.insert(servers.end(), group.nodes().begin(), group.nodes().end());
         if (machine == application.programs() && group.primary() > 0)
             std::iter_swap(first, first + 1);
     }
-    sandbox::Launch launch = adapter::launch_of(command, name_of(machine), subject.setup, servers);
+    sandbox::Launch launch = real::launch_of(command, name_of(machine), subject.setup, servers);
     if (!application.service.empty() && machine < application.programs())
-        launch.environment = adapter::overlaid(
+        launch.environment = overlaid(
             launch.environment,
             {application.is_service(machine)
                  ? fmt::format("PORT={}", application.service_port)
@@ -67,9 +67,8 @@ void Site::warn_of_unseen(const std::string& who, const std::string& which, cons
 
 std::string length_text(Duration span) {
     if (span < seconds(1)) return span_in_seconds(span);
-    const std::string text =
-        span >= seconds(120) ? harness::long_span_text(span) : adapter::rough_text(span);
+    const std::string text = span >= seconds(120) ? text::long_span_text(span) : rough_text(span);
     return text.substr(0, text.find(" 00 "));
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

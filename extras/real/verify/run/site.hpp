@@ -15,20 +15,20 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// The machines of one run of an application, and its record.
 struct Site {
     const Subject& subject;
     const Application& application;
     const Episode& episode;
-    adapter::SimulatedEngine& engine;
+    SimulatedEngine& engine;
     Secrets& secrets = engine.transcript().secrets();
     std::deque<Happening> happenings{};
     Observed observed{};
     std::set<std::string> caveats{};       ///< what weakens a pass, each in one sentence
     Duration last_news{};                  ///< of any program; see RequestLog
-    adapter::Time began = 0;               ///< when the setup had ended
+    Time began = 0;                        ///< when the setup had ended
     std::vector<sandbox::NodeId> nodes{};  ///< of the programs
     Loops loops{};
 
@@ -52,4 +52,4 @@ struct Site {
 /// "2 s", "25 h"
 std::string length_text(Duration span);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -14,7 +14,7 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// The lines that are furthest from any fault are left out of a longer story.
@@ -24,7 +24,7 @@ constexpr std::size_t lines_of_short_story = 15;
 constexpr std::uint64_t rounds_of_a_loop = 3;
 
 struct RankedLine {
-    adapter::StoryLine told;
+    StoryLine told;
     bool is_essential = false;
     const Request* request = nullptr;
     bool is_reaction = false;  ///< among the first that its program prints after a fault
@@ -208,12 +208,11 @@ void rank(std::vector<RankedLine>& lines, bool has_faults) {
 }
 
 /// Gives the requests their texts, which depend on each other.
-std::vector<adapter::StoryLine> written_out(const std::vector<RankedLine>& lines,
-                                            const Secrets& secrets) {
-    std::vector<adapter::StoryLine> all;
+std::vector<StoryLine> written_out(const std::vector<RankedLine>& lines, const Secrets& secrets) {
+    std::vector<StoryLine> all;
     all.reserve(lines.size());
     for (const RankedLine& line : lines) all.push_back(line.told);
-    const std::vector<std::size_t> places = adapter::lowest_ranks(all, most_lines_of_story);
+    const std::vector<std::size_t> places = lowest_ranks(all, most_lines_of_story);
     // A secret may have become known only after a request was logged.
     std::map<std::size_t, Request> requests;
     std::vector<const Request*> in_order;
@@ -227,10 +226,10 @@ std::vector<adapter::StoryLine> written_out(const std::vector<RankedLine>& lines
         if (all[place].rank == 1) essential.push_back(&request);
     }
     const RequestLines texts(in_order, essential);
-    const std::vector<std::size_t> important = adapter::lowest_ranks(all, lines_of_short_story);
-    std::vector<adapter::StoryLine> story;
+    const std::vector<std::size_t> important = lowest_ranks(all, lines_of_short_story);
+    std::vector<StoryLine> story;
     for (const std::size_t place : places) {
-        adapter::StoryLine& line = story.emplace_back(std::move(all[place]));
+        StoryLine& line = story.emplace_back(std::move(all[place]));
         if (requests.contains(place))
             line.text =
                 texts.text_of(requests[place], std::ranges::binary_search(important, place));
@@ -241,9 +240,9 @@ std::vector<adapter::StoryLine> written_out(const std::vector<RankedLine>& lines
 
 }  // namespace
 
-std::vector<adapter::StoryLine> story_of(const std::vector<Request>& requests,
-                                         const std::deque<Happening>& happenings,
-                                         const Secrets& secrets, const Names& checked) {
+std::vector<StoryLine> story_of(const std::vector<Request>& requests,
+                                const std::deque<Happening>& happenings, const Secrets& secrets,
+                                const Names& checked) {
     const std::vector<Request> folded =
         with_loops_folded(with_databases_folded(requests, happenings), checked);
     std::vector<RankedLine> lines;
@@ -269,28 +268,27 @@ std::vector<adapter::StoryLine> story_of(const std::vector<Request>& requests,
     return written_out(lines, secrets);
 }
 
-void rank_by_evidence(std::vector<adapter::StoryLine>& story,
-                      const std::vector<std::uint64_t>& evidence) {
+void rank_by_evidence(std::vector<StoryLine>& story, const std::vector<std::uint64_t>& evidence) {
     constexpr std::uint32_t weight_of_distance = 3;
     constexpr std::uint32_t behind_their_data = 4;
     // Two requests make a race. Further ones that look the same add little.
     constexpr std::uint32_t behind_a_pair = 6;
     if (evidence.empty()) return;
     std::map<std::uint64_t, std::uint32_t> rank_of_data;
-    const auto rank_of = [&](const adapter::StoryLine& line) {
+    const auto rank_of = [&](const StoryLine& line) {
         return 2 + static_cast<std::uint32_t>(std::ranges::find(evidence, line.signature) -
                                               evidence.begin());
     };
-    const auto is_evidence = [&](const adapter::StoryLine& line) {
+    const auto is_evidence = [&](const StoryLine& line) {
         return rank_of(line) < 2 + evidence.size();
     };
-    for (const adapter::StoryLine& line : story | std::views::filter(is_evidence))
+    for (const StoryLine& line : story | std::views::filter(is_evidence))
         for (const std::uint64_t name : line.names) {
             std::uint32_t& rank = rank_of_data.try_emplace(name, UINT32_MAX).first->second;
             rank = std::min(rank, rank_of(line) + behind_their_data);
         }
     std::map<std::uint64_t, std::uint32_t> alike;
-    for (adapter::StoryLine& line : story) {
+    for (StoryLine& line : story) {
         if (line.rank > 1) line.rank *= weight_of_distance;
         const std::uint32_t behind = alike[line.signature]++ / 2 * behind_a_pair;
         if (is_evidence(line)) line.rank = std::min(line.rank, rank_of(line) + behind);
@@ -300,4 +298,4 @@ void rank_by_evidence(std::vector<adapter::StoryLine>& story,
     }
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

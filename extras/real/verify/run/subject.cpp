@@ -11,18 +11,18 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-using adapter::Setup;
-using live::server_names;
+using real::server_names;
+using real::Setup;
 
 Result<std::vector<Setup>> servers_of(const Options& options) {
     std::vector<Setup> servers;
     std::istringstream names(options.servers);
     for (std::string name; names >> name;) {
         Setup server;
-        server.server = live::server_kind(name);
+        server.server = server_kind(name);
         if (server.server == nullptr)
             return Error{fmt::format("found the server '{}'; expected one of {}. For any other, "
                                      "add --server-command COMMAND",
@@ -36,7 +36,7 @@ Result<std::vector<Setup>> servers_of(const Options& options) {
                         "found {} and {}; expected only one, because they have the same variables",
                         other.server->name, name),
                     {}};
-        const auto path = live::find_program(*server.server, servers.empty() ? options.server : "");
+        const auto path = find_program(*server.server, servers.empty() ? options.server : "");
         if (!path) return path.error();
         server.server_program = path.value();
         server.name = server.runs_on("Redis")        ? "redis"
@@ -145,12 +145,11 @@ Result<Subject> subject_of(const Options& options) {
     setup.parts = std::move(servers).value();
     setup.is_simulated = true;
     for (const Setup& part : setup.parts) {
-        const bool has_sentinels = part.teamwork() == live::Teamwork::Failover;
+        const bool has_sentinels = part.teamwork() == Teamwork::Failover;
         for (std::size_t node = 0; node < part.servers(); ++node)
             subject.application.servers.push_back(
-                {.has_leader = has_sentinels || part.teamwork() == live::Teamwork::Consensus,
-                 .is_redis =
-                     part.runs_on("Redis") && (!has_sentinels || node < live::first_sentinel),
+                {.has_leader = has_sentinels || part.teamwork() == Teamwork::Consensus,
+                 .is_redis = part.runs_on("Redis") && (!has_sentinels || node < first_sentinel),
                  .part = static_cast<std::size_t>(&part - setup.parts.data()),
                  .has_peers = part.servers() > 1,
                  .ends_idle_connections = part.runs_on("MySQL")});
@@ -167,11 +166,11 @@ Result<Subject> subject_of(const Options& options) {
 std::string command_line_of(const Subject& subject) {
     const Secrets secrets = subject.setup.secrets();
     Options options = subject.options;
-    return fmt::format("{} verify{}{}", harness::shell_word(harness::program_name()),
+    return fmt::format("{} verify{}{}", text::shell_word(harness::program_name()),
                        options.servers.empty() ? "" : " " + options.servers,
                        options_text(options.keys(false), [&](const std::string& value) {
                            return secrets.hidden_in_command(value);
                        }));
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

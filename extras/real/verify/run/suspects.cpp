@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// What more writes than this have in common is the program's habit, and no clue.
@@ -241,4 +241,4 @@ void bring_suspects_forward(const std::vector<RankedRequest>& requests, const Na
     bring_failed_connections_forward(requests);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

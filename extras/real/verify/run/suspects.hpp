@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
-/// A request and its place in a story. See adapter::StoryLine::rank.
+/// A request and its place in a story. See StoryLine::rank.
 struct RankedRequest {
     const Request* request;
     std::uint32_t* rank;
@@ -23,4 +23,4 @@ struct RankedRequest {
 void bring_suspects_forward(const std::vector<RankedRequest>& requests, const Names& checked,
                             const std::string& complaint);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -9,10 +9,10 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-namespace timeline = harness::timeline;
+namespace timeline = repro::timeline;
 
 /// Only the moments at which bytes were sent are known. This is about how long they take.
 constexpr Duration usual_latency = microseconds(500);
@@ -69,11 +69,11 @@ public:
                  time_of(one.at), to});
     }
 
-    harness::Explanation explanation_of(const std::vector<adapter::StoryLine>& story) const {
-        harness::Explanation told;
+    repro::Explanation explanation_of(const std::vector<StoryLine>& story) const {
+        repro::Explanation told;
         told.at = model.end;
-        for (const std::size_t place : adapter::lowest_ranks(story, most_steps)) {
-            const adapter::StoryLine& line = story[place];
+        for (const std::size_t place : lowest_ranks(story, most_steps)) {
+            const StoryLine& line = story[place];
             const sim::ProcessId process = process_called(line.who);
             const std::size_t words =
                 line.text.find_first_not_of(' ', process ? line.who.size() : 0);
@@ -124,11 +124,11 @@ std::string timeline_of(const TimelineOfRun& run, const std::vector<Request>& re
     for (const Happening& one : happenings) page.add(one);
     std::ranges::stable_sort(page.outcome.log, {}, &harness::LoggedEvent::at);
     std::ranges::stable_sort(page.model.messages, {}, &timeline::Message::sent);
-    harness::TimelineOptions options;
+    repro::TimelineOptions options;
     options.title = "lockstep verify";
     options.command = run.command;
     options.explanation = page.explanation_of(run.story);
-    options.history = {fmt::format("real programs · {} · {} worker{}", harness::span_text(run.end),
+    options.history = {fmt::format("real programs · {} · {} worker{}", text::span_text(run.end),
                                    run.workers.size(), run.workers.size() == 1 ? "" : "s"),
                        "",
                        {},
@@ -136,7 +136,7 @@ std::string timeline_of(const TimelineOfRun& run, const std::vector<Request>& re
                        run.failure};
     scenario::Resolved settings;
     settings.has_tokens = false;
-    return harness::timeline_html(page.outcome, settings, options, page.model);
+    return repro::timeline_html(page.outcome, settings, options, page.model);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

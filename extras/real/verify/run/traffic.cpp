@@ -8,7 +8,7 @@
 #include <span>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// A run that polls for hours has many more. The search counts those as cases that are left.
@@ -208,4 +208,4 @@ void Traffic::misses(sandbox::NodeId peer, std::string_view way) {
                          fmt::format("to {} through {}", site_.engine.name_of(peer), way), "");
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Sees the bytes that one program sends and gets. Records them as places, and stops at those that
 /// a fault awaits. What the bytes mean plays no part in that.
@@ -75,4 +75,4 @@ private:
     std::map<std::uint64_t, Hit> overlaps_;  ///< that wait for the server's write, by connection
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// A request without a reply after this time blocks in the server, or will get none.
@@ -104,4 +104,4 @@ void Turnstile::release(const Queue::const_iterator& one) {
     waiting_.erase(one);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

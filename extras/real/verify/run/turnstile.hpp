@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// In a serial run, lets the sends of all programs through one at a time, and so decides their
 /// interleaving. A send that goes through is a step. It is over when bytes come back.
@@ -56,4 +56,4 @@ private:
     std::set<std::size_t> delayed_;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

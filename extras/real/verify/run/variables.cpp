@@ -17,10 +17,10 @@ namespace {
 
 using Variables = std::vector<std::string>;
 
-Variables variables_of(const Setup& service, std::span<const live::Node> nodes) {
-    const live::Node& first = nodes.front();
+Variables variables_of(const real::Setup& service, std::span<const real::Node> nodes) {
+    const real::Node& first = nodes.front();
     if (service.server == nullptr)
-        return live::host_and_port("SERVER_", first, {"SERVER_URL=http://" + first.address()});
+        return real::host_and_port("SERVER_", first, {"SERVER_URL=http://" + first.address()});
     if (service.server->client_settings != nullptr) return service.server->client_settings(first);
     return service.server->variables == nullptr ? Variables() : service.server->variables(nodes);
 }
@@ -54,9 +54,9 @@ bool is_in_scripts(std::string_view text, const std::string& command) {
 }  // namespace
 
 sandbox::Launch launch_of(const std::string& command, const std::string& machine,
-                          const Setup& setup, const std::vector<live::Node>& nodes) {
+                          const real::Setup& setup, const std::vector<real::Node>& nodes) {
     Variables all =
-        users_environment(std::filesystem::path(sandbox::guest_folder) / machine, command);
+        real::users_environment(std::filesystem::path(sandbox::guest_folder) / machine, command);
     // These would lead to the user's real servers, or through a proxy that does not exist here.
     std::erase_if(all, [](const std::string& entry) {
         for (const char* name : {"PGHOSTADDR=", "PGSERVICE=", "http_proxy=", "HTTP_PROXY=",
@@ -64,27 +64,28 @@ sandbox::Launch launch_of(const std::string& command, const std::string& machine
             if (entry.starts_with(name)) return true;
         return false;
     });
-    all =
-        overlaid(all, {"PYTHONUNBUFFERED=1", fmt::format("SHARED_DIR={}", sandbox::shared_folder)});
+    all = real::overlaid(
+        all, {"PYTHONUNBUFFERED=1", fmt::format("SHARED_DIR={}", sandbox::shared_folder)});
     std::string filled = command;
-    std::span<const live::Node> rest = nodes;
+    std::span<const real::Node> rest = nodes;
     std::set<std::string> given;
-    for (const Setup& service : setup.parts) {
+    for (const real::Setup& service : setup.parts) {
         if (service.servers() == 0) continue;
         // Of two databases, the first gets DATABASE_URL.
         for (const std::string& entry : variables_of(service, rest.first(service.servers())))
-            if (given.insert(entry.substr(0, entry.find('='))).second) all = overlaid(all, {entry});
+            if (given.insert(entry.substr(0, entry.find('='))).second)
+                all = real::overlaid(all, {entry});
         if (service.server == nullptr)
-            filled = filled_in(command, {{"host", rest.front().host},
-                                         {"port", std::to_string(rest.front().ports[0])}});
+            filled = real::filled_in(command, {{"host", rest.front().host},
+                                               {"port", std::to_string(rest.front().ports[0])}});
         rest = rest.subspan(service.servers());
     }
     // etcdctl ends with an error if it gets both a flag and its variable. Source: verifyEnv in
     // pkg/flags/flag.go of etcd 3.4 and 3.5.
     if (given.contains("ETCDCTL_ENDPOINTS") && is_in_scripts("--endpoints", command))
-        all = overlaid(all, {"ETCDCTL_ENDPOINTS"});
+        all = real::overlaid(all, {"ETCDCTL_ENDPOINTS"});
     std::erase_if(all, [](const std::string& entry) { return entry.find('=') == entry.npos; });
-    return {.command = in_shell(filled).command, .environment = all, .joins_errors = true};
+    return {.command = real::in_shell(filled).command, .environment = all, .joins_errors = true};
 }
 
 }  // namespace lockstep::adapter

@@ -12,6 +12,6 @@ namespace lockstep::adapter {
 /// Returns how to start a user's command on the machine of that name, so that it finds the servers.
 /// `nodes` are those of all parts of the setup, in order.
 sandbox::Launch launch_of(const std::string& command, const std::string& machine,
-                          const Setup& setup, const std::vector<live::Node>& nodes);
+                          const real::Setup& setup, const std::vector<real::Node>& nodes);
 
 }  // namespace lockstep::adapter

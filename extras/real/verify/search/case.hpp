@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// A run that has passed. Most cases repeat one, and change one thing in it.
 struct Origin {
@@ -106,4 +106,4 @@ struct Case {
     std::uint64_t ticket = 0;                 ///< orders the cases of one rank
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 using enum FaultKind;
@@ -596,4 +596,4 @@ Episode CaseList::episode_of(const Case& one, std::size_t servers) const {
                       one.what);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

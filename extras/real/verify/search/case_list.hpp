@@ -13,7 +13,7 @@
 #include <span>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// The number of early runs reserved for infrastructure faults, such as outages and failovers.
 /// These runs are taken from the budget of the top-priority queue, Lane::Likeliest.
@@ -126,4 +126,4 @@ Episode drawn_episode(const Application& application, std::size_t servers, const
 /// std::nullopt.
 std::optional<FaultKind> kind_of_seed(const Application& application, std::uint64_t seed);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

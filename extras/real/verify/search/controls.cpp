@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <numeric>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// The lengths of all that Lockstep makes the programs wait for.
@@ -41,7 +41,7 @@ std::string faults_without(FaultKind unwanted, const Application& application) {
 
 }  // namespace
 
-Controls::Controls(const adapter::Setup& setup, Application& application, const Observed& first,
+Controls::Controls(const Setup& setup, Application& application, const Observed& first,
                    FailsCheck fails_check)
     : setup_(setup),
       application_(application),
@@ -111,7 +111,7 @@ bool Controls::passes_with_idle_steps(Episode episode, std::optional<Duration> c
 }
 
 bool Controls::is_at_server(const sim::Fault& fault) const {
-    return adapter::party_called(fault.aim.name, setup_, 0).has_value();
+    return party_called(fault.aim.name, setup_, 0).has_value();
 }
 
 void Controls::limit_clock_steps() {
@@ -157,7 +157,7 @@ void Controls::limit_restarts() {
     if (!application_.allows(FaultKind::Restart) || setup_.parts.back().server != nullptr) return;
     sim::Fault restart;
     restart.kind = sim::FaultKind::CrashKill;
-    restart.aim.name = adapter::name_of(adapter::Party{true, setup_.servers() - 1});
+    restart.aim.name = name_of(Party{true, setup_.servers() - 1});
     if (passes_with(restart)) return;
     left_out_.emplace(restart.kind, restart.aim.name);
     application_.servers.back().restarts = false;
@@ -218,7 +218,7 @@ bool Controls::has_lost_data(const Episode& episode, const Observed& failure) {
 
 Controls::Blame Controls::blame(Case& one, const Episode& episode, const RunResult& failure) {
     for (const sim::Fault& fault : episode.faults) {
-        const auto server = adapter::party_called(fault.aim.name, setup_, 0);
+        const auto server = party_called(fault.aim.name, setup_, 0);
         const bool is_restart = fault.kind == sim::FaultKind::CrashKill;
         // A built-in database loses only what the program has not made durable.
         if (!server || (is_restart && !is_own(server->number)) || passes_with(fault)) continue;
@@ -227,7 +227,7 @@ Controls::Blame Controls::blame(Case& one, const Episode& episode, const RunResu
     }
     if (!is_users_objection(failure.verdict.outcome)) return {};
     if (const auto blame = blame_late_workers(episode)) return *blame;
-    if (failure.verdict.outcome != adapter::Outcome::CheckFailed) return {};
+    if (failure.verdict.outcome != Outcome::CheckFailed) return {};
     if (const auto blame = blame_clocks(episode)) return *blame;
     const Duration checked_at = failure.observed.checked_at;
     if (passes_with_check_at(checked_at)) return {};
@@ -256,7 +256,7 @@ std::string Controls::text_of(Excuse excuse) const {
     const auto limited = [&](const char* option, Duration limit) {
         if (const auto found = shortest_waits_.find(excuse); found != shortest_waits_.end())
             limit = std::min(limit, found->second);
-        return fmt::format("{} {}", option, adapter::option_text(limit));
+        return fmt::format("{} {}", option, option_text(limit));
     };
     const std::string late_check =
         "A run without faults fails, too, if its check comes as late. Let the data live longer, "
@@ -336,8 +336,8 @@ Episode Controls::within_limits(Episode episode, Duration longest_wait) const {
 }
 
 std::string Controls::server_called(const std::string& party) const {
-    const auto server = adapter::party_called(party, setup_, 0);
-    const std::string name = adapter::server_name(setup_, server ? server->number : 0);
+    const auto server = party_called(party, setup_, 0);
+    const std::string name = server_name(setup_, server ? server->number : 0);
     return name == "server" ? "the server" : name;
 }
 
@@ -386,7 +386,7 @@ std::vector<std::string> Controls::warnings() const {
         all.push_back(fmt::format(
             "no outage lasted longer than {}, because more time alone makes the check fail. "
             "To test the full length, let the data live longer, or add --longest-outage {}",
-            length_text(application_.longest_outage), adapter::option_text(wanted_outage_)));
+            length_text(application_.longest_outage), option_text(wanted_outage_)));
     if (application_.clock_error < wanted_clock_error_)
         all.push_back(
             fmt::format("clocks were then wrong by only {}, because the check itself depends on "
@@ -407,4 +407,4 @@ std::vector<std::string> Controls::warnings() const {
     return all;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

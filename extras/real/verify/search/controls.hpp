@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// What also fails the check in a control run.
 enum class Excuse : std::uint8_t {
@@ -41,7 +41,7 @@ public:
     using FailsCheck = std::function<std::optional<std::string>(const Episode&)>;
 
     /// It may lower the limits of `application`, which must be that of the runs.
-    Controls(const adapter::Setup& setup, Application& application, const Observed& first,
+    Controls(const Setup& setup, Application& application, const Observed& first,
              FailsCheck fails_check);
 
     /// Call this before the cases are listed.
@@ -85,7 +85,7 @@ private:
     std::optional<Blame> blame_clocks(const Episode& episode);
     std::optional<Blame> blame_late_workers(const Episode& episode);
 
-    const adapter::Setup& setup_;
+    const Setup& setup_;
     Application& application_;
     const Observed& first_;
     const FailsCheck fails_check_;
@@ -102,4 +102,4 @@ private:
     std::set<std::pair<sim::FaultKind, std::string>> left_out_;  ///< with the name of its server
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -11,10 +11,10 @@
 #include <algorithm>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-using adapter::Outcome;
+using real::Outcome;
 
 constexpr Duration longest_unskipped_fault = seconds(60) * 14;
 
@@ -254,10 +254,9 @@ bool FollowUp::judge(Case& one, const Episode& episode, Played played) {
         parts_.ledger.add_other(played);
         return false;
     }
-    const bool is_known =
-        std::ranges::any_of(parts_.report.findings, [&](const adapter::Finding& other) {
-            return other.kind == played.result.kind && other.group == group_of(played.result);
-        });
+    const bool is_known = std::ranges::any_of(parts_.report.findings, [&](const Finding& other) {
+        return other.kind == played.result.kind && other.group == group_of(played.result);
+    });
     if (auto doubt = blame.excuse || is_known ? std::nullopt : unconfirmed(episode, played)) {
         is_judging_ = false;
         return settle_without_skips(one, episode, std::move(played), *std::move(doubt));
@@ -283,4 +282,4 @@ bool FollowUp::judge(Case& one, const Episode& episode, Played played) {
     return true;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -10,7 +10,7 @@
 #include <map>
 #include <optional>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Decides the result of each test case, and records it in the Ledger. The result is a pass, a
 /// failure, or "inconclusive": a failure for which the tested program may not be to blame.
@@ -78,4 +78,4 @@ private:
     bool is_judging_ = false;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

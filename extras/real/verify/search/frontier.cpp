@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Limits the memory of each lane of the rest. So many runs take hours.
@@ -92,4 +92,4 @@ std::uint64_t Frontier::left(Part part) const {
     return sum;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

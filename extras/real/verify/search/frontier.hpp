@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// The cases that are left, in their order. A case leaves it only to be tried.
 class Frontier {
@@ -55,4 +55,4 @@ private:
     std::size_t turn_ = 0;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

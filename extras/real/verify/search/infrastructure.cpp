@@ -9,7 +9,7 @@
 #include <array>
 #include <tuple>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// A program that tries again for ever shows nothing new after so many attempts.
@@ -240,4 +240,4 @@ void CaseList::add_other_losses(const Source& source, const Case& loss) {
             return;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

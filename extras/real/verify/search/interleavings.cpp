@@ -10,7 +10,7 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// True if the program could not have sent `later` while `earlier` was held back.
@@ -118,4 +118,4 @@ void CaseList::add_swaps(const Source& source) {
     }
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

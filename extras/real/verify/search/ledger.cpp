@@ -10,7 +10,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// For JSON. These are in the order of Excuse.
@@ -53,9 +53,9 @@ void Ledger::add_case(const Case& one, const Episode& episode, const Played& pla
     LOCKSTEP_ASSERT(!is_set_aside || !played.failed(), "case {} both fails and is inconclusive",
                     one.ticket);
     ++report_.coverage[part_of(one.priority.lane)].tried;
-    if (played.result.verdict.outcome == adapter::Outcome::NotTested) ++report_.coverage.not_judged;
+    if (played.result.verdict.outcome == Outcome::NotTested) ++report_.coverage.not_judged;
     CaseRow row = row_of(subject_, one, episode);
-    static_cast<adapter::RunRow&>(row) = report_.count(next_number(), played.common());
+    static_cast<RunRow&>(row) = report_.count(next_number(), played.common());
     row.requests = played.result.requests();
     if (is_set_aside) row.result = "set-aside";
     report_.cases.push_back(row);
@@ -64,8 +64,8 @@ void Ledger::add_case(const Case& one, const Episode& episode, const Played& pla
                                       : row.kinds.empty() ? "late"
                                                           : traits_of(row.kinds[0]).name);
     if (!played.failed()) return;
-    adapter::Finding* const finding = add_failure(report_.findings, row.number, played.common(),
-                                                  groups_failures_ ? group_of(played.result) : "");
+    Finding* const finding = add_failure(report_.findings, row.number, played.common(),
+                                         groups_failures_ ? group_of(played.result) : "");
     if (finding == nullptr) return;
     finding->example = std::make_shared<ApplicationRepro>(subject_, episode, played.result);
     finding->names_seed = false;
@@ -79,8 +79,8 @@ void Ledger::add_other(const Played& played) {
 
 void Ledger::set_aside(const std::string& kind, const Subject& subject, const Episode& episode,
                        const Played& failure) {
-    std::vector<adapter::Finding>& all = report_.set_aside;
-    auto finding = std::ranges::find(all, kind, &adapter::Finding::group);
+    std::vector<Finding>& all = report_.set_aside;
+    auto finding = std::ranges::find(all, kind, &Finding::group);
     if (finding == all.end())
         finding = all.insert(finding, {.kind = failure.result.kind,
                                        .runs = {},
@@ -137,8 +137,7 @@ void Ledger::cut_short(Episode episode, const RunResult& failure) {
     episode.is_hasty = true;
     episode.recoveries.clear();
     set_aside(cut_short_group, subject_, episode, {failure});
-    adapter::Finding& finding =
-        *std::ranges::find(report_.set_aside, cut_short_group, &adapter::Finding::group);
+    Finding& finding = *std::ranges::find(report_.set_aside, cut_short_group, &Finding::group);
     if (finding.runs.size() > 1) return;
     finding.excuse =
         "This may be a bug. The wait for a late recovery, or another run that would show whether "
@@ -156,21 +155,20 @@ std::string Ledger::recovery_text(bool has_news) const {
                "their rounds in that time, which may just overwrite the evidence. Add "
                "--longest-recovery 0s to make this a failure. If the check only misses work, let "
                "it demand less.";
-    const bool may_hide =
-        std::ranges::count(report_.set_aside, more_rounds, &adapter::Finding::group) > 0;
+    const bool may_hide = std::ranges::count(report_.set_aside, more_rounds, &Finding::group) > 0;
     return fmt::format(
         "The check passes later: after {}, the workers needed longer than --for to recover. If "
         "that is soon enough, set --for {}. If not, or if the check has seen harm that further "
         "work must not hide, add --longest-recovery 0s to make this a failure.{}",
         listed({slow_to_recover_from_.begin(), slow_to_recover_from_.end()}),
-        adapter::option_text(subject_.application.stop_after + longest_recovery_),
+        option_text(subject_.application.stop_after + longest_recovery_),
         may_hide ? " But first look at the other inconclusive failure, which a longer --for "
                    "may hide."
                  : "");
 }
 
 void Ledger::finish(const Controls& controls) {
-    for (adapter::Finding& finding : report_.set_aside)
+    for (Finding& finding : report_.set_aside)
         if (const auto found = excuses_.find(finding.group); found != excuses_.end())
             finding.excuse = controls.text_of(found->second);
         else if (finding.group == slow_recovery || finding.group == more_rounds)
@@ -188,4 +186,4 @@ void Ledger::finish(const Controls& controls) {
                 "of it.";
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

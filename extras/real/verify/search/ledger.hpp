@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Enters the runs of a search into its report: cases, failures, and failures that are set aside.
 class Ledger {
@@ -53,4 +53,4 @@ private:
     std::set<std::string> slow_to_recover_from_;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

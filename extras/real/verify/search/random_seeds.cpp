@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 bool is_timed(FaultKind kind) {
@@ -105,7 +105,7 @@ private:
     }
 
     void add_timed(FaultKind kind, Duration at) {
-        const std::string server = adapter::name_of(adapter::Party{true, random_.below(servers_)});
+        const std::string server = name_of(Party{true, random_.below(servers_)});
         const std::size_t program = random_.below(episode_.clients);
         sim::Fault fault;
         fault.aim = {sim::Aim::By::Process, names_.at(program)};
@@ -151,4 +151,4 @@ Episode drawn_episode(const Application& application, std::size_t servers, const
     return Drawing(application, servers, seed).draw(first);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 /// What moves a case back in its lane. See Priority::rank.
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Each further request of one shape is so much less likely to show something new.
 inline constexpr std::uint32_t per_occurrence = 10;
@@ -48,4 +48,4 @@ inline std::uint32_t rank_of(FaultKind kind) {
     return kind == Kill ? 0 : kind == LostRequest || kind == LostReply || kind == Pause ? 2 : 3;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Workers that die alike may have different last words.
@@ -56,4 +56,4 @@ std::vector<std::string> Remarks::warnings() const {
     return all;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

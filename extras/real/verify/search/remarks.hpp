@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Gathers what weakens a pass from all runs of a search, and says each thing once.
 class Remarks {
@@ -31,4 +31,4 @@ private:
     std::set<std::string> not_judged_;  ///< the reasons
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -17,10 +17,10 @@
 #include <map>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
-using adapter::Outcome;
+using real::Outcome;
 using WallClock = std::chrono::steady_clock;
 
 /// The search gives up after this many runs have ended with an error instead of a verdict. Further
@@ -431,4 +431,4 @@ void search(Report& report, Subject& subject, const Player& player, const Search
     if (!report.shard) report.known_cases = all.tried + all.left;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

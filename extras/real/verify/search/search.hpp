@@ -13,7 +13,7 @@
 
 /// Chooses which faults `lockstep verify` injects, and in which order. See
 /// docs/test-your-program.md.
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// This many runs are always enough for a verdict; auxiliary runs count, too. If a limit such as
 /// --max-runs stops the search sooner, the result may be "undecided".
@@ -45,7 +45,7 @@ struct Batch {
     bool takes_turns = false;  ///< because the runs share files
     /// No run begins after this, and those that are under way time out.
     std::optional<std::chrono::steady_clock::time_point> deadline{};
-    std::function<void()> on_wait{};  ///< see adapter::Workers
+    std::function<void()> on_wait{};  ///< see Workers
     /// Is called at the end for each run that has failed, with its result before any wait for a
     /// late recovery. That includes the runs which were aborted, or which `take` did not want.
     std::function<void(std::size_t, RunResult)> on_failure{};
@@ -54,7 +54,7 @@ struct Batch {
 /// All that the search needs from outside.
 struct Player {
     std::function<void(const Batch&)> play;
-    std::function<std::string(const Episode&)> difference_in{};  ///< see adapter::Workers
+    std::function<std::string(const Episode&)> difference_in{};  ///< see Workers
 };
 
 /// Searches until the first failure, or until a limit. Adds all results to the report, which says
@@ -62,4 +62,4 @@ struct Player {
 /// that one. The cases and their order do not depend on the number of jobs.
 void search(Report& report, Subject& subject, const Player& player, const SearchOptions& options);
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

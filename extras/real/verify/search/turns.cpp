@@ -7,7 +7,7 @@
 #include <array>
 #include <utility>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 constexpr std::size_t batch_of_infrastructure = 8;
@@ -119,4 +119,4 @@ std::vector<Case> Turns::next(std::size_t most, Room room) {
     return taken;
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 
 /// Chooses which test cases to run next. Users often stop a search after a few minutes, so the
 /// search first tries every kind of fault once. After that, it alternates between:
@@ -43,4 +43,4 @@ private:
     bool is_turn_of_depth_ = false;
 };
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

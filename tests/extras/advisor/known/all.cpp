@@ -3,13 +3,13 @@
 
 #include <algorithm>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// Replays the longest pause with different leases: from a little shorter than the pause to nearly
 /// twice as long.
-Comparison longest_stop(const data::Series& pauses, std::uint64_t seed) {
-    const Duration stop = std::ranges::max_element(pauses.points, {}, &data::Point::length)->length;
+Comparison longest_stop(const logs::Series& pauses, std::uint64_t seed) {
+    const Duration stop = std::ranges::max_element(pauses.points, {}, &logs::Point::length)->length;
     std::vector<Duration> leases;
     for (const std::int64_t percent : {87, 99, 105, 116, 130, 145, 151, 180})
         leases.push_back(milliseconds((stop.ns / 1'000'000 * percent / 100 + 50) / 100 * 100));
@@ -18,7 +18,7 @@ Comparison longest_stop(const data::Series& pauses, std::uint64_t seed) {
 
 }  // namespace
 
-std::vector<Comparison> all_comparisons(const data::Series& pauses, std::uint64_t seed) {
+std::vector<Comparison> all_comparisons(const logs::Series& pauses, std::uint64_t seed) {
     std::vector<Comparison> all{compare_closed_form(seed), compare_takeover(seed),
                                 compare_traffic(seed)};
     if (pauses.timed && !pauses.points.empty()) all.push_back(longest_stop(pauses, seed));
@@ -37,4 +37,4 @@ std::string comparison_text(const Comparison& comparison) {
     return text + fmt::format("  Source of the known results: {}.\n\n", comparison.source);
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 constexpr Duration hour = seconds(3'600);
@@ -22,8 +22,8 @@ struct Share {
 
 /// Simulates the setting. Returns how often the stop `index` of the trace happened, and how many
 /// leases it cost. Without `index`, counts all stops and all losses.
-Share lost(const Setting& setting, const Conditions& world, std::uint64_t seed, Duration span,
-           std::size_t index = SIZE_MAX) {
+Share lost(const lease::Setting& setting, const Conditions& world, std::uint64_t seed,
+           Duration span, std::size_t index = SIZE_MAX) {
     const RawResult raw = simulate(setting, world, seed, span, hour);
     Share share;
     for (const Loss& loss : raw.losses)
@@ -42,8 +42,8 @@ Compared row(std::string what, double known, const Share& share) {
 
 }  // namespace
 
-Setting plain(Duration lease, std::int64_t jitter_percent) {
-    Setting setting;
+lease::Setting plain(Duration lease, std::int64_t jitter_percent) {
+    lease::Setting setting;
     setting.lease = lease;
     setting.renew_every = lease / 3;
     setting.jitter_percent = jitter_percent;
@@ -68,7 +68,7 @@ Source apart(const std::vector<Duration>& lengths, Duration low, Duration high, 
     return source;
 }
 
-Interval share_interval(double hits, double all) {
+lease::Interval share_interval(double hits, double all) {
     const double z = z999;
     const double p = hits / all;
     const double denominator = 1 + z * z / all;
@@ -83,8 +83,8 @@ bool Comparison::agrees() const {
 }
 
 double loss_chance(Duration stop, Duration deadline, Duration renew_every) {
-    const double room = in_seconds(stop + renew_every - deadline);
-    return std::clamp(room / in_seconds(renew_every), 0.0, 1.0);
+    const double room = lease::in_seconds(stop + renew_every - deadline);
+    return std::clamp(room / lease::in_seconds(renew_every), 0.0, 1.0);
 }
 
 Comparison compare_closed_form(std::uint64_t seed) {
@@ -97,29 +97,29 @@ Comparison compare_closed_form(std::uint64_t seed) {
     world.pauses = apart({stop}, seconds(60), seconds(180), day * 10, seed);
     // Without margin and drift bound, only the time since the last renewal decides.
     const auto exact = [](Duration lease) {
-        Setting setting = plain(lease, 0);
+        lease::Setting setting = plain(lease, 0);
         setting.deadline = lease;
         return setting;
     };
     for (const std::int64_t tenths : {80, 95, 105, 110, 115, 120, 130, 140, 145, 155}) {
-        const Setting setting = exact(milliseconds(tenths * 100));
-        made.rows.push_back(row(fmt::format("P = 10 s, T = {}", harness::span_text(setting.lease)),
+        const lease::Setting setting = exact(milliseconds(tenths * 100));
+        made.rows.push_back(row(fmt::format("P = 10 s, T = {}", text::span_text(setting.lease)),
                                 loss_chance(stop, setting.lease, setting.lease / 3),
                                 lost(setting, world, seed, day * 10)));
-        made.rows.back().lease_s = in_seconds(setting.lease);
+        made.rows.back().lease_s = lease::in_seconds(setting.lease);
     }
     made.name = "closed-form";
     for (std::int64_t tenths = 75; tenths <= 160; ++tenths) {
         const Duration lease = milliseconds(tenths * 100);
-        made.curve.emplace_back(in_seconds(lease), loss_chance(stop, lease, lease / 3));
+        made.curve.emplace_back(lease::in_seconds(lease), loss_chance(stop, lease, lease / 3));
     }
     std::vector<Duration> lengths;
     for (std::int64_t ms = 500; ms <= 20'000; ms += 500) lengths.push_back(milliseconds(ms));
     world.pauses = apart(lengths, seconds(60), seconds(180), day * 10, seed);
     for (const std::int64_t s : {6, 12, 24}) {
-        const Setting setting = exact(seconds(s));
+        const lease::Setting setting = exact(seconds(s));
         double known = 0;
-        for (const data::Point& point : world.pauses.series.points)
+        for (const logs::Point& point : world.pauses.series.points)
             known += loss_chance(point.length, setting.lease, setting.lease / 3);
         known /= static_cast<double>(world.pauses.series.points.size());
         made.rows.push_back(row(fmt::format("P from 0.5 to 20 s, T = {} s", s), known,
@@ -136,17 +136,18 @@ Comparison compare_takeover(std::uint64_t seed) {
     Conditions world;
     world.round_trip.shortest = world.round_trip.longest = milliseconds(20);
     for (const std::int64_t s : {6, 15, 60}) {
-        const Setting setting = plain(seconds(s), 10);
+        const lease::Setting setting = plain(seconds(s), 10);
         const RawResult raw = simulate(setting, world, seed, day * 60, hour);
         std::vector<double> takes;
-        for (const Takeover& takeover : raw.crashes) takes.push_back(in_seconds(takeover.takes));
+        for (const Takeover& takeover : raw.crashes)
+            takes.push_back(lease::in_seconds(takeover.takes));
         std::ranges::sort(takes);
         // The mean age of the last renewal at a random time. The gaps between renewals are 0.9 r to
         // 1 r. The mean age is the mean of the squared gaps, divided by twice the mean gap.
-        const double r = in_seconds(setting.renew_every);
+        const double r = lease::in_seconds(setting.renew_every);
         const double age = (0.81 + 0.9 + 1) / 3 / (2 * 0.95) * r;
-        const Interval at95 = mean_interval(takes);
-        const double m = mean(takes);
+        const lease::Interval at95 = lease::mean_interval(takes);
+        const double m = lease::mean(takes);
         const double half = (at95.high - m) * z999 / 1.96;
         const auto lease = static_cast<double>(s);
         made.rows.push_back(
@@ -166,13 +167,13 @@ Comparison compare_takeover(std::uint64_t seed) {
     return made;
 }
 
-Comparison compare_longest_stop(const data::Series& pauses, const std::vector<Duration>& leases,
+Comparison compare_longest_stop(const logs::Series& pauses, const std::vector<Duration>& leases,
                                 std::uint64_t seed, std::int64_t times) {
-    const auto longest = std::ranges::max_element(pauses.points, {}, &data::Point::length);
+    const auto longest = std::ranges::max_element(pauses.points, {}, &logs::Point::length);
     const auto index = static_cast<std::size_t>(longest - pauses.points.begin());
     Comparison made{
-        fmt::format("The stop of {:.2f} s in {:.2f} h", in_seconds(longest->length),
-                    in_seconds(pauses.observed) / 3'600),
+        fmt::format("The stop of {:.2f} s in {:.2f} h", lease::in_seconds(longest->length),
+                    lease::in_seconds(pauses.observed) / 3'600),
         "the closed form, adjusted for the client's deadline (drift bound and margin) and jitter",
         "chance that it costs the lease",
         {}};
@@ -180,9 +181,9 @@ Comparison compare_longest_stop(const data::Series& pauses, const std::vector<Du
     world.pauses.series = pauses;
     // The gaps between renewals are 0.9 r to 1 r. The chance that the last renewal is older than x
     // at a random time is (mean of the part of the gaps beyond x) / (mean of the gaps).
-    const auto known = [&](const Setting& setting) {
-        const double r = in_seconds(setting.renew_every);
-        const double x = in_seconds(setting.stops_working_after() - longest->length) / r;
+    const auto known = [&](const lease::Setting& setting) {
+        const double r = lease::in_seconds(setting.renew_every);
+        const double x = lease::in_seconds(setting.stops_working_after() - longest->length) / r;
         const double beyond = x <= 0    ? 0.95
                               : x < 0.9 ? 0.95 - x
                               : x < 1   ? (1 - x) * (1 - x) / 0.2
@@ -190,17 +191,17 @@ Comparison compare_longest_stop(const data::Series& pauses, const std::vector<Du
         return beyond / 0.95;
     };
     for (const Duration lease : leases) {
-        const Setting setting = plain(lease, 10);
-        made.rows.push_back(row(fmt::format("T = {}", harness::span_text(lease)), known(setting),
+        const lease::Setting setting = plain(lease, 10);
+        made.rows.push_back(row(fmt::format("T = {}", text::span_text(lease)), known(setting),
                                 lost(setting, world, seed, pauses.observed * times, index)));
-        made.rows.back().lease_s = in_seconds(lease);
+        made.rows.back().lease_s = lease::in_seconds(lease);
     }
-    made.name = fmt::format("stop-of-{:.0f}s", in_seconds(longest->length));
+    made.name = fmt::format("stop-of-{:.0f}s", lease::in_seconds(longest->length));
     for (std::int64_t percent = 80; percent <= 190; ++percent) {
-        const Setting setting = plain(longest->length * percent / 100, 10);
-        made.curve.emplace_back(in_seconds(setting.lease), known(setting));
+        const lease::Setting setting = plain(longest->length * percent / 100, 10);
+        made.curve.emplace_back(lease::in_seconds(setting.lease), known(setting));
     }
     return made;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

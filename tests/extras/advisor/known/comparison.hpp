@@ -8,7 +8,7 @@
 #include <vector>
 
 /// Compares results of the lease explorer with known results from other sources.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 /// One row of a comparison. `interval` has 99.9% confidence, so that a table of many rows can agree
 /// as a whole.
@@ -16,7 +16,7 @@ struct Compared {
     std::string what;
     double known = 0;
     double ours = 0;
-    Interval interval;
+    lease::Interval interval;
     double lease_s = 0;  ///< x position in the comparison's plot; 0: not in the plot
     bool agrees() const { return interval.low <= known && known <= interval.high; }
 };
@@ -52,7 +52,7 @@ Comparison compare_takeover(std::uint64_t seed);
 Comparison compare_traffic(std::uint64_t seed);
 /// Compares how often the longest stop of a trace costs the lease with the closed form. The trace
 /// is replayed `times` times.
-Comparison compare_longest_stop(const data::Series& pauses, const std::vector<Duration>& leases,
+Comparison compare_longest_stop(const logs::Series& pauses, const std::vector<Duration>& leases,
                                 std::uint64_t seed, std::int64_t times = 400);
 /// Compares the whole cluster (the known values) with the service reduced to its lease behaviour.
 Comparison compare_fidelities(std::uint64_t seed, Duration span);
@@ -61,8 +61,8 @@ Comparison compare_fidelities(std::uint64_t seed, Duration span);
 Comparison compare_kubernetes(std::uint64_t seed);
 
 /// Makes all these comparisons. Replays the longest of the pauses if they have times.
-std::vector<Comparison> all_comparisons(const data::Series& pauses, std::uint64_t seed);
+std::vector<Comparison> all_comparisons(const logs::Series& pauses, std::uint64_t seed);
 /// Returns the comparison as a table for a terminal.
 std::string comparison_text(const Comparison& comparison);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

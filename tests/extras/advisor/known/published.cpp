@@ -13,7 +13,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// The client of Gray and Cheriton's model. It reads at random times. It needs a lease for each
@@ -71,7 +71,7 @@ std::uint64_t on_demand(Duration mean_gap, Duration term, Duration span, std::ui
     sim::World world(seed, stacks, deaf, {100'000, UINT64_MAX});
     const Conditions conditions;
     Links links(world, conditions, seed);
-    Setting setting;
+    lease::Setting setting;
     setting.lease = term;
     Reader* reader = nullptr;
     const sim::ProcessId service = world.add_process(
@@ -101,12 +101,13 @@ std::vector<double> drawn_takeovers(std::uint64_t seed) {
     const double span = 2e6;
     std::vector<double> looks{0};
     while (looks.back() < span)
-        looks.push_back(looks.back() + in_seconds(prng.between(seconds(2), milliseconds(4'400))));
+        looks.push_back(looks.back() +
+                        lease::in_seconds(prng.between(seconds(2), milliseconds(4'400))));
     const auto look = [&looks](double from) { return *std::ranges::lower_bound(looks, from); };
     std::vector<double> takes;
     while (takes.size() < 100'000) {
-        const double crash = in_seconds(prng.between(seconds(100), seconds(1'900'000)));
-        const double renewed = crash - in_seconds(prng.between(Duration{}, seconds(2)));
+        const double crash = lease::in_seconds(prng.between(seconds(100), seconds(1'900'000)));
+        const double renewed = crash - lease::in_seconds(prng.between(Duration{}, seconds(2)));
         takes.push_back(look(look(renewed) + 15) - crash);
     }
     std::ranges::sort(takes);
@@ -114,7 +115,7 @@ std::vector<double> drawn_takeovers(std::uint64_t seed) {
 }
 
 /// Returns 1 if none of hundreds of outages of this length costs a lease, otherwise 0.
-double survives(const Setting& setting, Duration length, std::uint64_t seed) {
+double survives(const lease::Setting& setting, Duration length, std::uint64_t seed) {
     Conditions world;
     const Duration span = seconds(4 * 86'400);
     world.outages = apart({length}, seconds(400), seconds(500), span, seed);
@@ -130,7 +131,7 @@ Comparison compare_traffic(std::uint64_t seed) {
         "a second, of 1,000 sessions",
         {}};
     for (const std::int64_t s : {6, 15, 60}) {
-        Setting setting;
+        lease::Setting setting;
         setting.lease = seconds(s);
         setting.renew_every = setting.lease / 3;
         const RawResult raw =
@@ -138,11 +139,11 @@ Comparison compare_traffic(std::uint64_t seed) {
         std::vector<double> rates;
         for (const Bin& bin : raw.bins)
             rates.push_back(static_cast<double>(bin.counts.renewals) * 1'000 / 3'600);
-        const double m = mean(rates);
-        const double half = (mean_interval(rates).high - m) * z999 / 1.96;
+        const double m = lease::mean(rates);
+        const double half = (lease::mean_interval(rates).high - m) * z999 / 1.96;
         // Because of the jitter, the mean gap is 0.95 of the interval.
         made.rows.push_back({fmt::format("renewals, lease {} s", s),
-                             1'000 / (0.95 * in_seconds(setting.renew_every)),
+                             1'000 / (0.95 * lease::in_seconds(setting.renew_every)),
                              m,
                              {m - half - 0.01, m + half + 0.01}});
     }
@@ -151,9 +152,9 @@ Comparison compare_traffic(std::uint64_t seed) {
         const double known = 2'000.0 / (gap_s + term_s);
         const auto messages =
             static_cast<double>(on_demand(seconds(gap_s), seconds(term_s), span, seed));
-        const double ours = messages * 1'000 / in_seconds(span);
+        const double ours = messages * 1'000 / lease::in_seconds(span);
         // Messages come in pairs. The pairs are not more irregular than a Poisson process.
-        const double half = z999 * std::sqrt(messages * 2) * 1'000 / in_seconds(span);
+        const double half = z999 * std::sqrt(messages * 2) * 1'000 / lease::in_seconds(span);
         made.rows.push_back(exactly(
             fmt::format("messages, read every {} s, term {} s", gap_s, term_s), known, ours, half));
     }
@@ -171,14 +172,14 @@ Comparison compare_kubernetes(std::uint64_t seed) {
     // that saw the last renewal, and that client-go starts the deadline one retry period late. They
     // assume ReleaseOnCancel.
     const auto as_published = [](const char* name) {
-        Setting setting = preset(name)->setting;
+        lease::Setting setting = lease::preset(name)->setting;
         setting.system.clear();
         setting.deadline_grace = milliseconds(250);
         setting.poll_jitter_percent = 0;
         setting.waiters_count_lease = false;
         return setting;
     };
-    const auto run_of = [&](const Setting& setting) {
+    const auto run_of = [&](const lease::Setting& setting) {
         SweepPlan plan;
         plan.settings = {setting};
         plan.seed = seed;
@@ -193,12 +194,12 @@ Comparison compare_kubernetes(std::uint64_t seed) {
     const auto run = [&](const char* name) { return run_of(as_published(name)); };
     const Figures kubernetes = run("kubernetes");
     made.rows.push_back(exactly("15/10/2 s: skew, as a ratio", 1.5, kubernetes.skew_ratio, 1e-9));
-    made.rows.push_back(
-        exactly("15/10/2 s: outage survived, s", 8, in_seconds(kubernetes.outage_borne), 1e-9));
+    made.rows.push_back(exactly("15/10/2 s: outage survived, s", 8,
+                                lease::in_seconds(kubernetes.outage_borne), 1e-9));
     made.rows.push_back(exactly("15/10/2 s: outages of 7.5 s that cost no lease: all", 1,
                                 survives(as_published("kubernetes"), milliseconds(7'500), seed),
                                 0));
-    const Figures looking = run_of(preset("kubernetes")->setting);
+    const Figures looking = run_of(lease::preset("kubernetes")->setting);
     const auto drawn = drawn_takeovers(seed);
     for (const auto& [share, figure, name] :
          {std::tuple{0.5, &looking.crash_p50, "p50"}, {0.99, &looking.crash_p99, "p99"}}) {
@@ -206,15 +207,15 @@ Comparison compare_kubernetes(std::uint64_t seed) {
         const double half = (figure->simulation.high - figure->simulation.low) * z999 / 1.96;
         made.rows.push_back(
             {fmt::format("15/10/2 s, polling like client-go: {} after a crash, s", name),
-             quantile(drawn, share),
+             lease::quantile(drawn, share),
              figure->value,
              {figure->value - half, figure->value + half}});
     }
-    const Setting openshift = as_published("openshift");
+    const lease::Setting openshift = as_published("openshift");
     const Figures f = run("openshift");
-    made.rows.push_back(exactly("137/107/26 s: skew, s", 30, in_seconds(f.skew), 1e-9));
+    made.rows.push_back(exactly("137/107/26 s: skew, s", 30, lease::in_seconds(f.skew), 1e-9));
     made.rows.push_back(
-        exactly("137/107/26 s: outage survived, s", 78, in_seconds(f.outage_borne), 1e-9));
+        exactly("137/107/26 s: outage survived, s", 78, lease::in_seconds(f.outage_borne), 1e-9));
     made.rows.push_back(exactly("137/107/26 s: outages of 77 s that cost no lease: all", 1,
                                 survives(openshift, seconds(77), seed), 0));
     made.rows.push_back(exactly("137/107/26 s: outages of 79 s that cost no lease: not all", 0,
@@ -231,4 +232,4 @@ Comparison compare_kubernetes(std::uint64_t seed) {
     return made;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

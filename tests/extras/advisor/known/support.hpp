@@ -8,12 +8,12 @@
 #include <vector>
 
 /// Helpers that the comparisons share.
-namespace lockstep::lease {
+namespace lockstep::advisor {
 
 inline constexpr double z999 = 3.29;  ///< standard errors for 99.9% confidence
 
 /// Returns a setting whose lease is renewed every third of its length.
-Setting plain(Duration lease, std::int64_t jitter_percent);
+lease::Setting plain(Duration lease, std::int64_t jitter_percent);
 
 /// Returns a source of events that never overlap. Each event begins `low` to `high` after the end
 /// of the one before, and has a random length out of `lengths`. There are enough events to fill the
@@ -22,6 +22,6 @@ Source apart(const std::vector<Duration>& lengths, Duration low, Duration high, 
              std::uint64_t seed);
 
 /// Returns the 99.9% confidence interval of a share (Wilson).
-Interval share_interval(double hits, double all);
+lease::Interval share_interval(double hits, double all);
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

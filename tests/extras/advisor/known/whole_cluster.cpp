@@ -10,7 +10,7 @@
 #include <cmath>
 #include <vector>
 
-namespace lockstep::lease {
+namespace lockstep::advisor {
 namespace {
 
 /// A value and its standard error.
@@ -27,8 +27,8 @@ ValueWithError share(double hits, double all) {
 }
 
 ValueWithError mean_of(const std::vector<double>& values) {
-    const Interval interval = mean_interval(values);
-    const double m = mean(values);
+    const lease::Interval interval = lease::mean_interval(values);
+    const double m = lease::mean(values);
     return {m, (interval.high - m) / 1.96};
 }
 
@@ -52,11 +52,11 @@ Summary summary(const RawResult& raw) {
     for (const Bin& bin : raw.bins) {
         sum.losses += bin.counts.losses;
         sum.taken_over += bin.counts.taken_over;
-        belief.push_back(in_seconds(bin.double_belief) / in_seconds(raw.bin));
-        dark.push_back(in_seconds(bin.without_holder) / in_seconds(raw.bin));
+        belief.push_back(lease::in_seconds(bin.double_belief) / lease::in_seconds(raw.bin));
+        dark.push_back(lease::in_seconds(bin.without_holder) / lease::in_seconds(raw.bin));
     }
     std::vector<double> takes;
-    for (const Takeover& takeover : raw.crashes) takes.push_back(in_seconds(takeover.takes));
+    for (const Takeover& takeover : raw.crashes) takes.push_back(lease::in_seconds(takeover.takes));
     double stops = 0;
     for (const auto n : raw.happened[static_cast<std::size_t>(Harm::Kind::Pause)]) stops += n;
     Summary made;
@@ -79,9 +79,9 @@ Comparison compare_fidelities(std::uint64_t seed, Duration span) {
                     {}};
     const Duration hour = seconds(3'600);
     const auto go_on = [] { return true; };
-    const data::Series failovers = measure_failovers(seed, 100);
+    const logs::Series failovers = measure_failovers(seed, 100);
     for (const std::int64_t s : {9, 12}) {
-        const Setting setting = plain(seconds(s), 10);
+        const lease::Setting setting = plain(seconds(s), 10);
         Conditions stops;
         stops.pauses = apart({seconds(10)}, seconds(60), seconds(180), span, seed);
         const Summary full = summary(simulate_full(setting, stops, seed, span, go_on));
@@ -108,7 +108,7 @@ Comparison compare_fidelities(std::uint64_t seed, Duration span) {
         Conditions down = crashes;
         down.failovers = killed.failovers;
         Prng prng(seed);
-        for (data::Point& point : down.failovers.series.points)
+        for (logs::Point& point : down.failovers.series.points)
             point.length = failovers.points[prng.below(failovers.points.size())].length;
         made.rows.push_back(row(fmt::format("lease {} s: the same, while leaders are killed", s),
                                 summary(simulate_full(setting, killed, seed, span, go_on)).takeover,
@@ -117,4 +117,4 @@ Comparison compare_fidelities(std::uint64_t seed, Duration span) {
     return made;
 }
 
-}  // namespace lockstep::lease
+}  // namespace lockstep::advisor

@@ -15,13 +15,13 @@ using lease_program::Cases;
 namespace {
 
 /// Returns "refused", or the reader's notes.
-std::string notes_on(const std::string& text, const data::ReadOptions& options) {
-    const auto read = data::read_text("log", meaning::with_times(text), options);
+std::string notes_on(const std::string& text, const lockstep::logs::ReadOptions& options) {
+    const auto read = lockstep::logs::read_text("log", meaning::with_times(text), options);
     return read ? joined(read.value().front().notes) : "refused";
 }
 
 std::string header_is(const std::string& name, const std::string& column = "") {
-    data::ReadOptions options;
+    lockstep::logs::ReadOptions options;
     options.unit = "ms";
     options.column = column;
     const std::string notes = notes_on("time,\"" + name + "\"\n@,3\n@,1\n@,2\n", options);
@@ -83,8 +83,8 @@ TEST_CASE("doubtful-tables: round trips without a value may be an outage") {
     const Advice advice = Cases().lease("--rtt pings-with-gap.csv --pauses '1/day x 2s'");
     CHECK(advice.says("90 s of round trips have no value"));
     CHECK(advice.says("may be an outage"));
-    data::ReadOptions options;
-    options.as = data::Measure::RoundTrip;
+    lockstep::logs::ReadOptions options;
+    options.as = lockstep::logs::Measure::RoundTrip;
     for (const char* text :
          {"time,rtt_ms\n1772366430,4\n1772366410,NaN\n1772366400,5\n1772366420,\n",
           R"({"resultType":"matrix","result":[{"metric":{},"values":[[1772366400,"0.2"],)"

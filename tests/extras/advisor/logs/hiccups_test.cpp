@@ -20,13 +20,13 @@ std::int64_t bucket_end(std::int64_t value) {
 }
 
 /// What jHiccup would have recorded.
-std::vector<data::HdrCount> recorded(const std::vector<std::int64_t>& stops) {
+std::vector<lockstep::logs::HdrCount> recorded(const std::vector<std::int64_t>& stops) {
     std::map<std::int64_t, std::uint64_t> counts;
     for (const std::int64_t stop : stops) {
         ++counts[bucket_end(stop)];
         for (std::int64_t left = stop - ms; left >= ms; left -= ms) ++counts[bucket_end(left)];
     }
-    std::vector<data::HdrCount> all;
+    std::vector<lockstep::logs::HdrCount> all;
     for (const auto& [end, count] : counts) {
         std::int64_t width = 1;
         while (end / width >= 256) width *= 2;
@@ -36,9 +36,9 @@ std::vector<data::HdrCount> recorded(const std::vector<std::int64_t>& stops) {
 }
 
 /// How many came out longer than that.
-std::uint64_t longer(const std::vector<data::HdrCount>& stops, std::int64_t length) {
+std::uint64_t longer(const std::vector<lockstep::logs::HdrCount>& stops, std::int64_t length) {
     std::uint64_t count = 0;
-    for (const data::HdrCount& stop : stops)
+    for (const lockstep::logs::HdrCount& stop : stops)
         if (stop.up_to > length) count += stop.count;
     return count;
 }
@@ -52,7 +52,7 @@ TEST_CASE("hiccups: long stops come out once each, at their length") {
     std::uint64_t samples = 0;
     for (const auto& one : all) samples += one.count;
     REQUIRE(samples > 27'000);
-    const auto found = data::stops_behind(all, ms);
+    const auto found = lockstep::logs::stops_behind(all, ms);
     CHECK(longer(found, 16'900 * ms) == 1);
     CHECK(longer(found, 17'500 * ms) == 0);
     CHECK(longer(found, 10'000 * ms) == 1);
@@ -61,19 +61,19 @@ TEST_CASE("hiccups: long stops come out once each, at their length") {
     CHECK(longer(found, 400 * ms) == 4);
     CHECK(longer(found, 40 * ms) == 4);
     CHECK(longer(found, 12 * ms) == 7);
-    CHECK(std::ranges::is_sorted(found, {}, &data::HdrCount::up_to));
+    CHECK(std::ranges::is_sorted(found, {}, &lockstep::logs::HdrCount::up_to));
 }
 
 TEST_CASE("hiccups: waits below the resolution stay what they are") {
     std::vector<std::int64_t> stops(5'000, 60'000);
-    CHECK(longer(data::stops_behind(recorded(stops), ms), 0) == 5'000);
+    CHECK(longer(lockstep::logs::stops_behind(recorded(stops), ms), 0) == 5'000);
     stops.push_back(700 * ms);
-    const auto found = data::stops_behind(recorded(stops), ms);
+    const auto found = lockstep::logs::stops_behind(recorded(stops), ms);
     CHECK(longer(found, 100 * ms) == 1);
     CHECK(longer(found, 680 * ms) == 1);
     CHECK(longer(found, 0) >= 5'000);
     CHECK(longer(found, 0) <= 5'001);
-    CHECK(data::stops_behind({}, ms).empty());
+    CHECK(lockstep::logs::stops_behind({}, ms).empty());
 }
 
 }  // namespace lockstep::test

@@ -13,13 +13,13 @@ namespace lockstep::test::meaning {
 
 /// For each series: the lengths in seconds, "?LINE" for unreadable lines, a full stop, and the
 /// observed hours or "untimed". For a refusal: "LINE: " and the message.
-inline std::string outcome_of(const Result<std::vector<data::Series>>& read) {
+inline std::string outcome_of(const Result<std::vector<lockstep::logs::Series>>& read) {
     if (!read) return fmt::format("{}: {}", read.error().line, read.error().message);
     std::string text;
-    for (const data::Series& series : read.value()) {
-        for (const data::Point& point : series.points)
+    for (const lockstep::logs::Series& series : read.value()) {
+        for (const lockstep::logs::Point& point : series.points)
             text += fmt::format("{:g} ", static_cast<double>(point.length.ns) / 1e9);
-        for (const data::Skipped& skipped : series.skipped)
+        for (const lockstep::logs::Skipped& skipped : series.skipped)
             if (skipped.unreadable) text += fmt::format("?{} ", skipped.first_line);
         text +=
             series.timed
@@ -44,13 +44,13 @@ inline std::string with_times(const std::string& text) {
 struct Expected {
     std::string text;
     std::string outcome;  ///< the beginning of outcome_of()
-    data::ReadOptions options = {};
+    lockstep::logs::ReadOptions options = {};
 };
 
 inline void expect_outcomes(std::initializer_list<Expected> cases) {
     for (const Expected& one : cases) {
         const std::string text = with_times(one.text);
-        const std::string got = outcome_of(data::read_text("log", text, one.options));
+        const std::string got = outcome_of(lockstep::logs::read_text("log", text, one.options));
         INFO(text.substr(0, 900) << "\nexpected " << one.outcome << "\ngot      " << got);
         CHECK(got.starts_with(one.outcome));
     }

@@ -5,8 +5,8 @@
 namespace lockstep::test::meaning {
 namespace {
 
-data::ReadOptions with_pattern(const std::string& pattern, const std::string& unit = "") {
-    data::ReadOptions options;
+lockstep::logs::ReadOptions with_pattern(const std::string& pattern, const std::string& unit = "") {
+    lockstep::logs::ReadOptions options;
     options.pattern = pattern;
     options.unit = unit;
     return options;
@@ -64,7 +64,8 @@ TEST_CASE("data: a timeout, or a wait of something else, only gets a note") {
          }) {
         INFO(line);
         expect_beside_pauses(line, "0.1 0.1 .");
-        const auto read = data::read_text("log", "[1.0s] GC(1) Pause Young 1.0ms\n" + line, {});
+        const auto read =
+            lockstep::logs::read_text("log", "[1.0s] GC(1) Pause Young 1.0ms\n" + line, {});
         CHECK(read.value().at(0).notes.back().starts_with("log:2 names a timeout or wait"));
     }
 }

@@ -137,7 +137,7 @@ TEST_CASE("data: rotated files may be given in any order") {
             std::swap(files.back(), files[random() % files.size()]);
         }
         INFO("seed " << seed);
-        REQUIRE(micros_of(single(data::read_series(files, {}))) == pauses);
+        REQUIRE(micros_of(single(lockstep::logs::read_series(files, {}))) == pauses);
     }
 }
 
@@ -148,7 +148,7 @@ TEST_CASE("data: the quiet files of a rotated set get one note, without advice")
         "[9.0s][info][gc] GC(1) Pause Young (Normal) (G1 Evacuation Pause) 9M->2M(64M) 40.0ms\n")};
     for (const char* name : {"gc.log.00", "gc.log.01", "gc.log.02"})
         files.push_back(folder.write(name, "[0.1s][info][gc] Using G1\n"));
-    const std::vector<std::string> notes = single(data::read_series(files, {})).notes;
+    const std::vector<std::string> notes = single(lockstep::logs::read_series(files, {})).notes;
     const auto notes_with = [&notes](const char* words) {
         return std::ranges::count_if(notes,
                                      [&](const std::string& note) { return note.contains(words); });

@@ -57,7 +57,7 @@ TEST_CASE("data: samples of programs' logs have their pauses and their length") 
              {"controller-epoch.log", {0}, 30 * day_minutes},
          }) {
         INFO(one.file);
-        const auto series = single(data::read_series({sample(one.file)}, {}));
+        const auto series = single(lockstep::logs::read_series({sample(one.file)}, {}));
         CHECK(micros_of(series) == one.lengths);
         CHECK(minutes_of(series) == one.minutes);
         CHECK(unreadable_line(series) == 0);
@@ -243,15 +243,15 @@ TEST_CASE("data: a rotated file without a pause keeps its time and its damage") 
     const auto end = folder.write("gc.log.1", "[609.0s] GC(1) Pause Full (x) 9000.0ms\n");
     const auto cut = folder.write("gc.log.2", "[700.0s] GC(2) Pause Full (x) 90");
     const auto whole =
-        single(data::read_series({folder.write("gc.log", ""), end, start,
-                                  folder.write("gc.log.3", "GET,200,1\nGET,200,2\n")},
-                                 {}));
+        single(lockstep::logs::read_series({folder.write("gc.log", ""), end, start,
+                                            folder.write("gc.log.3", "GET,200,1\nGET,200,2\n")},
+                                           {}));
     CHECK(micros_of(whole) == Micros{9'000'000});
     CHECK(minutes_of(whole) == 10);
     CHECK(unreadable_line(whole) == 0);
-    CHECK(unreadable_line(single(data::read_series({cut, end}, {}))) == 1);
-    CHECK_FALSE(data::read_series({start, cut}, {}).ok());
-    CHECK_FALSE(data::read_series({end, folder.write("other.txt", "bye\n")}, {}).ok());
+    CHECK(unreadable_line(single(lockstep::logs::read_series({cut, end}, {}))) == 1);
+    CHECK_FALSE(lockstep::logs::read_series({start, cut}, {}).ok());
+    CHECK_FALSE(lockstep::logs::read_series({end, folder.write("other.txt", "bye\n")}, {}).ok());
 }
 
 }  // namespace lockstep::test::program_logs

@@ -15,16 +15,16 @@
 namespace lockstep::test::logs {
 namespace {
 
-using data::Measure;
-using data::ReadOptions;
-using data::Series;
+using lockstep::logs::Measure;
+using lockstep::logs::ReadOptions;
+using lockstep::logs::Series;
 
 std::string sample(const std::string& name) {
     return std::string(places::test_dir) + "/extras/advisor/logs/samples/" + name;
 }
 
 std::vector<Series> read(const std::string& name, const ReadOptions& options = {}) {
-    const auto all = data::read_series({sample(name)}, options);
+    const auto all = lockstep::logs::read_series({sample(name)}, options);
     if (!all) FAIL(name << ":" << all.error().line << ": " << all.error().message);
     return all.value();
 }
@@ -56,7 +56,7 @@ bool notes(const Series& series, const std::string& words) {
 
 void refused(const std::string& text, int line, const std::string& why,
              const ReadOptions& options = {}) {
-    const auto all = data::read_text("log", text, options);
+    const auto all = lockstep::logs::read_text("log", text, options);
     INFO(text.substr(0, 300));
     REQUIRE_FALSE(all.ok());
     INFO(all.error().message);
@@ -92,28 +92,28 @@ TEST_CASE("data: a unified log's safepoints stand for the pauses within them") {
     CHECK(series.points[0].line == 4);
     CHECK(series.points[0].at.ns == 9'997 * ms - 6'501'000);
     // Of the zone +0100.
-    CHECK(data::wall_time_at(series, Duration{})->ns == 1'772'352'000'010 * ms);
+    CHECK(lockstep::logs::wall_time_at(series, Duration{})->ns == 1'772'352'000'010 * ms);
     CHECK(skipped(series, "safepoints that contain them") == 1);
     CHECK(skipped(series, "concurrent phases") == 1);
 }
 
 TEST_CASE("data: a unified log without safepoints has its pauses read") {
-    const auto all =
-        data::read_text("log",
-                        "[0.010s][info][gc] Using G1\n"
-                        "[1.000s][info][gc,start] GC(0) Pause Full (System.gc())\n"
-                        "[1.250s][info][gc] GC(0) Pause Full (System.gc()) 9M->1M(9M) 250,5ms\n"
-                        "[2.000s][info][gc] GC(1) Concurrent Mark 90.0ms\n"
-                        "[1700ms][info][gc] y: Pause Mark End 0.125ms\n"
-                        "[3.000s][info][gc] GC(2) Pause Young 3M->1M(9M) 1.0m",
-                        {});
+    const auto all = lockstep::logs::read_text(
+        "log",
+        "[0.010s][info][gc] Using G1\n"
+        "[1.000s][info][gc,start] GC(0) Pause Full (System.gc())\n"
+        "[1.250s][info][gc] GC(0) Pause Full (System.gc()) 9M->1M(9M) 250,5ms\n"
+        "[2.000s][info][gc] GC(1) Concurrent Mark 90.0ms\n"
+        "[1700ms][info][gc] y: Pause Mark End 0.125ms\n"
+        "[3.000s][info][gc] GC(2) Pause Young 3M->1M(9M) 1.0m",
+        {});
     REQUIRE(all.ok());
     CHECK(lengths(all.value().front()) == std::vector<std::int64_t>{250'500 * us, 125 * us});
     CHECK(notes(all.value().front(), "-Xlog:safepoint"));
 }
 
 TEST_CASE("data: the default log of ZGC says that it shows no pauses") {
-    const auto all = data::read_series({sample("zgc.log")}, {});
+    const auto all = lockstep::logs::read_series({sample("zgc.log")}, {});
     REQUIRE_FALSE(all.ok());
     CHECK(all.error().line == 1);
     CHECK(all.error().message.find("ZGC stops the program too") == 0);
@@ -157,13 +157,14 @@ TEST_CASE("data: a table's column has its unit in its name, and its times") {
         CHECK(series.observed.ns >= 100 * s);
         CHECK(skipped(series, "empty") == 1);
     }
-    const auto alone = data::read_text("log", "time,seconds\n1772352000,\n1772352060,2.5\n", {});
+    const auto alone =
+        lockstep::logs::read_text("log", "time,seconds\n1772352000,\n1772352060,2.5\n", {});
     REQUIRE(alone.ok());
     CHECK(lengths(alone.value().front()) == std::vector<std::int64_t>{2'500 * ms});
     // To the end of the last of them.
     CHECK(alone.value().front().observed.ns == 62'500 * ms);
     // Whatever the column of times is called, its fields tell.
-    const auto spreadsheet = data::read_text(
+    const auto spreadsheet = lockstep::logs::read_text(
         "log",
         "id,started_at,ended_at,duration_s\n7,2026-03-01T12:00:00Z,2026-03-01T12:00:09Z,9\n"
         "8,2026-03-02T12:00:00Z,2026-03-02T12:00:03Z,3\n",
@@ -172,8 +173,8 @@ TEST_CASE("data: a table's column has its unit in its name, and its times") {
     CHECK(spreadsheet.value().front().timed);
     CHECK(spreadsheet.value().front().observed.ns == (86'400 + 3) * s);
     CHECK(notes(spreadsheet.value().front(), "'started_at'"));
-    const auto by_hand =
-        data::read_text("log", "time,pause_ms\n2026-01-03 03:12,7\n2026-01-03 03:14,9\n", {});
+    const auto by_hand = lockstep::logs::read_text(
+        "log", "time,pause_ms\n2026-01-03 03:12,7\n2026-01-03 03:14,9\n", {});
     REQUIRE(by_hand.ok());
     CHECK(by_hand.value().front().observed.ns == 120 * s + 9 * ms);
     refused("a,b\n1,2\n", 1, "which column has the lengths; choose one with --column: a, b");
@@ -186,7 +187,7 @@ TEST_CASE("data: a table's column has its unit in its name, and its times") {
 TEST_CASE("data: numbers carry a unit, or are given one") {
     const std::vector<std::int64_t> expected{1'500 * us, 20 * us, 62'500 * ms};
     CHECK(lengths(only("numbers.txt")) == expected);
-    const auto all = data::read_text("log", "pause\n1\n2.5e-1\n", with_unit("s"));
+    const auto all = lockstep::logs::read_text("log", "pause\n1\n2.5e-1\n", with_unit("s"));
     REQUIRE(all.ok());
     CHECK(lengths(all.value().front()) == std::vector<std::int64_t>{s, 250 * ms});
     refused("1\n2\n", 1, "no unit");
@@ -234,7 +235,7 @@ TEST_CASE("data: an interval log of HdrHistogram is decoded") {
 TEST_CASE("data: jHiccup's counts are reckoned back, and that is said") {
     std::ifstream in(sample("hdr.hlog"));
     std::string text{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-    const auto all = data::read_text("log", "#[Logged with jHiccup 2.0.10]\n" + text, {});
+    const auto all = lockstep::logs::read_text("log", "#[Logged with jHiccup 2.0.10]\n" + text, {});
     REQUIRE(all.ok());
     CHECK(notes(all.value().front(), "calculated the original stops"));
 }
@@ -305,7 +306,7 @@ TEST_CASE("data: a lost lease counts once, and over the turn of a year") {
     CHECK(series.points.size() == 2);
     CHECK(series.observed.ns == 3'600 * s);
     CHECK(skipped(series, "second lines") == 1);
-    const auto none = data::read_text(
+    const auto none = lockstep::logs::read_text(
         "log",
         "I1231 23:50:00.000000       1 leaderelection.go:260] successfully acquired lease a\n"
         "I1231 23:55:00.000000       1 leaderelection.go:260] something\n",
@@ -332,7 +333,7 @@ TEST_CASE("data: files follow each other by their times") {
                             "[2026-03-01T09:00:10.000+0000][info][gc] GC(1) Pause Young 2.0ms\n";
     std::ofstream(second) << "[2026-03-01T10:00:00.000+0000][info][gc] GC(2) Pause Young 3.0ms\n"
                              "[2026-03-01T10:00:05.000+0000][info][gc] GC(3) Pause Young 4.0ms\n";
-    const auto all = data::read_series({second, first}, {});
+    const auto all = lockstep::logs::read_series({second, first}, {});
     REQUIRE(all.ok());
     REQUIRE(all.value().size() == 1);
     const Series& series = all.value().front();
@@ -341,9 +342,9 @@ TEST_CASE("data: files follow each other by their times") {
     CHECK(series.observed.ns == 15 * s + ms + 3 * ms);
     CHECK(series.points.back().at < series.observed);
     CHECK(notes(series, "there is no data for 59 min"));
-    CHECK(data::wall_time_at(series, series.points.back().at)->ns ==
+    CHECK(lockstep::logs::wall_time_at(series, series.points.back().at)->ns ==
           1'772'359'205'000 * ms - 4 * ms);
-    const auto summary = data::summarise({second, first}, {});
+    const auto summary = lockstep::logs::summarise({second, first}, {});
     REQUIRE(summary.ok());
     CHECK(summary.value().front().histogram.count() == 4);
     CHECK(summary.value().front().histogram.longest().at == series.points.back().at);
@@ -377,17 +378,17 @@ TEST_CASE("data: bad input is said with its place") {
     refused("1ms\n", 0, "no format is called 'gc'; expected one of", options);
     // A file that was cut while its process went on writing begins with zeros.
     const std::string zeros(100, '\0');
-    const auto cut = data::read_text("log",
-                                     zeros +
-                                         "1.0: Total time for which application threads "
-                                         "were stopped: 0.5 seconds\n",
-                                     {});
+    const auto cut = lockstep::logs::read_text("log",
+                                               zeros +
+                                                   "1.0: Total time for which application threads "
+                                                   "were stopped: 0.5 seconds\n",
+                                               {});
     REQUIRE(cut.ok());
     CHECK(skipped(cut.value().front(), "zeros") == 1);
 }
 
 TEST_CASE("data: a histogram is right to a thousandth") {
-    data::Histogram histogram;
+    lockstep::logs::Histogram histogram;
     for (std::int64_t i = 1; i <= 10'000; ++i) histogram.add({{}, {i * 1'000}, 0, 0});
     CHECK(histogram.count() == 10'000);
     CHECK(histogram.longest().length.ns == 10'000'000);
@@ -398,7 +399,7 @@ TEST_CASE("data: a histogram is right to a thousandth") {
     };
     near(500'000, 5'000'000);
     near(999'900, 9'999'000);
-    data::Histogram few;
+    lockstep::logs::Histogram few;
     for (int i = 0; i < 99; ++i) few.add({{}, {5}, 0, 0});
     CHECK_FALSE(few.quantile(990'000));
     few.add({{}, {9}, 0, 0});
@@ -419,7 +420,7 @@ TEST_CASE("data: real logs have the stops that are known of them") {
                                Known{"jdk17-g1.log", 19, 55'702'000, 258'621'000},
                                Known{"jdk17-g1-minimal.log", 31, 48'609'000, 425'698'000}}) {
         INFO(known.file);
-        const auto summary = data::summarise(
+        const auto summary = lockstep::logs::summarise(
             {std::string(places::source_dir) + "/tests/extras/advisor/logs/recorded/" + known.file},
             {});
         REQUIRE(summary.ok());

@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::data {
+namespace lockstep::logs {
 
 /// Like read_series, for one file whose bytes are in memory.
 inline Result<std::vector<Series>> read_text(const std::string& name, std::string_view bytes,
                                              const ReadOptions& options) {
-    LineSource source(bytes);
+    input::LineSource source(bytes);
     auto one = read_log_file(name, source, bytes.size(), options, true);
     if (!one) return one.error();
     if (const auto& error = one.value().nothing_found) return *error;
@@ -24,4 +24,4 @@ inline Result<std::vector<Series>> read_text(const std::string& name, std::strin
     return all;
 }
 
-}  // namespace lockstep::data
+}  // namespace lockstep::logs

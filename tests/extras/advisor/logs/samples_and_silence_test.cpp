@@ -26,8 +26,9 @@ std::string sampled_table(const std::string& column, const std::string& digits) 
     return table;
 }
 
-std::string outcome_of_case(const std::string& file, const data::ReadOptions& options = {}) {
-    return outcome_of(data::read_series(
+std::string outcome_of_case(const std::string& file,
+                            const lockstep::logs::ReadOptions& options = {}) {
+    return outcome_of(lockstep::logs::read_series(
         {std::string(places::test_dir) + "/extras/advisor/cases/" + file}, options));
 }
 
@@ -43,7 +44,7 @@ TEST_CASE("data: a gauge that holds its maximum reports one pause") {
         {sampled_table("max pause", "0000"), ". 0h"},
         {range_answer(R"({"__name__":"jvm_gc_pause_seconds_max"})", {"07770", "00770"}), "7 7 ."},
     });
-    const auto doubtful = data::read_text("log", sampled_table("pause", "7773"), {});
+    const auto doubtful = lockstep::logs::read_text("log", sampled_table("pause", "7773"), {});
     CHECK(doubtful.value().at(0).notes.back().starts_with("equal values in a row"));
 }
 
@@ -70,7 +71,7 @@ TEST_CASE("data: a service is down only while too few of its servers are up") {
 }
 
 TEST_CASE("data: the zeros and repeats of a gauge do not count, wherever they stand") {
-    data::ReadOptions options;
+    lockstep::logs::ReadOptions options;
     options.where = {"Counter Name=dotnet.gc.pause.time (s / 1 sec)"};
     CHECK(outcome_of_case("dotnet-counters.csv", options) == "0.25 . 0h ");
     expect_outcomes({
@@ -82,7 +83,7 @@ TEST_CASE("data: the zeros and repeats of a gauge do not count, wherever they st
 }
 
 TEST_CASE("data: a length of 0 is no pause and no outage") {
-    data::ReadOptions pattern;
+    lockstep::logs::ReadOptions pattern;
     pattern.pattern = R"(stalled (\d+s))";
     expect_outcomes({
         {sampled_table("pause", "07"), "7 ."},
@@ -97,7 +98,7 @@ TEST_CASE("data: a gap in a range query is neither an outage nor a pause") {
     CHECK(outcome_of_case("up-with-gap.json") == "60 . 24h ");
     const std::string etcd = R"({"__name__":"up","job":"etcd"})";
     const std::string total = R"({"__name__":"gc_seconds_total"})";
-    data::ReadOptions cumulative;
+    lockstep::logs::ReadOptions cumulative;
     cumulative.cumulative = "yes";
     expect_outcomes({
         // An outage continues over a gap of up to 5 minutes.
@@ -110,16 +111,17 @@ TEST_CASE("data: a gap in a range query is neither an outage nor a pause") {
         {range_answer(etcd, {"11------01"}), "15 ."},
         {range_answer(total, {"012-----899"}), "1 1 1 .", cumulative},
     });
-    const auto replaced = data::read_text("log", range_answer(etcd, {"10------", "------11"}), {});
+    const auto replaced =
+        lockstep::logs::read_text("log", range_answer(etcd, {"10------", "------11"}), {});
     CHECK(replaced.value().at(0).points.at(0).length < seconds(30));
     CHECK(replaced.value().at(0).notes.back().starts_with("samples are missing"));
 }
 
 TEST_CASE("data: the times of a table may count from a start") {
     CHECK(outcome_of_case("seconds-since-start.csv") == "0.029 0.077 5.9 . 2h ");
-    data::ReadOptions column;
+    lockstep::logs::ReadOptions column;
     column.column = "pause_ms";
-    data::ReadOptions selected;
+    lockstep::logs::ReadOptions selected;
     selected.where = {"kind=full"};
     expect_outcomes({
         {"time,pause_ms\n7200,5\n0,7", "0.007 0.005 . 2h", column},
@@ -133,13 +135,14 @@ TEST_CASE("data: the times of a table may count from a start") {
     });
     for (const std::string name : {"elapsed", "elapsed_s", "t", "start", "offset_s", "seconds"})
         expect_outcomes({{name + ",pause_ms\n12.5,9\n900,5\n7200,7", "0.009 0.005 0.007 . 2h"}});
-    const auto unknown = data::read_text("log", "x,pause_ms\n12.5,9\n900,5\n7200,7", {});
+    const auto unknown = lockstep::logs::read_text("log", "x,pause_ms\n12.5,9\n900,5\n7200,7", {});
     CHECK(unknown.value().at(0).notes.front().ends_with("name it timestamp_s"));
 }
 
 TEST_CASE("data: a refusal names its cause, and a way out") {
     const auto names = [](const std::string& text, const char* words) {
-        const std::string outcome = outcome_of(data::read_text("log", with_times(text), {}));
+        const std::string outcome =
+            outcome_of(lockstep::logs::read_text("log", with_times(text), {}));
         INFO(outcome);
         CHECK(outcome.contains(words));
     };
@@ -152,11 +155,11 @@ TEST_CASE("data: a refusal names its cause, and a way out") {
           "64 bytes from a: icmp_seq=1 ttl=64 время=45,0 мс",
           "Réponse de a : octets=32 temps=45 ms TTL=117",
           "Ответ от a: число байт=32 время=45мс TTL=117"}) {
-        const std::string refusal = outcome_of(data::read_text("log", answer, {}));
+        const std::string refusal = outcome_of(lockstep::logs::read_text("log", answer, {}));
         const std::string option = "--unit ms --pattern '";
         INFO(refusal);
         REQUIRE(refusal.contains(option));
-        data::ReadOptions as_advised;
+        lockstep::logs::ReadOptions as_advised;
         as_advised.unit = "ms";
         as_advised.pattern = refusal.substr(refusal.find(option) + option.size());
         as_advised.pattern.pop_back();
@@ -221,7 +224,7 @@ TEST_CASE("data: an application's timeout in a GC log gets a note, and does not 
 }
 
 TEST_CASE("data: a pattern that is slow for many short lines is refused early") {
-    data::ReadOptions options;
+    lockstep::logs::ReadOptions options;
     options.pattern = R"(^(?:a+)+ (\d+ms))";
     const std::string outcome = outcome_of_case("pattern-slow.log", options);
     CHECK(outcome.contains("--pattern takes too long"));

@@ -101,17 +101,18 @@ TEST_CASE("tables: the same outages give the same series in every form") {
         }
         std::ranges::sort(outages);
         const std::string text = table_text(outages, prng);
-        const auto read = data::read_text("table", text, {});
+        const auto read = lockstep::logs::read_text("table", text, {});
         INFO("seed " << seed << "\n" << text.substr(0, 900) << (read ? "" : read.error().message));
         REQUIRE(read.ok());
-        const data::Series& series = read.value().front();
+        const lockstep::logs::Series& series = read.value().front();
         std::vector<Outage> found;
-        for (const data::Point& point : series.points) {
-            const WallTime start = data::wall_time_at(series, point.at).value_or(WallTime{});
+        for (const lockstep::logs::Point& point : series.points) {
+            const WallTime start =
+                lockstep::logs::wall_time_at(series, point.at).value_or(WallTime{});
             found.emplace_back(start.ns / 1'000'000 - march_2026, point.length.ns / 1'000'000);
         }
         REQUIRE(found == outages);
-        REQUIRE(std::ranges::none_of(series.skipped, &data::Skipped::unreadable));
+        REQUIRE(std::ranges::none_of(series.skipped, &lockstep::logs::Skipped::unreadable));
     }
 }
 

@@ -5,15 +5,15 @@
 namespace lockstep::test::meaning {
 namespace {
 
-data::ReadOptions for_outages(std::vector<std::string> where = {}) {
-    data::ReadOptions options;
-    options.as = data::Measure::Outage;
+lockstep::logs::ReadOptions for_outages(std::vector<std::string> where = {}) {
+    lockstep::logs::ReadOptions options;
+    options.as = lockstep::logs::Measure::Outage;
     options.where = std::move(where);
     return options;
 }
 
-data::ReadOptions as_cumulative(const char* answer) {
-    data::ReadOptions options;
+lockstep::logs::ReadOptions as_cumulative(const char* answer) {
+    lockstep::logs::ReadOptions options;
     options.cumulative = answer;
     return options;
 }
@@ -86,7 +86,7 @@ TEST_CASE("tables: a refusal advises the rows that are down") {
         const std::string table = fmt::format(
             "time,{0},seconds\n@,{1},86000\n@,{2},30\n@,{1},70000\n@,{2},45\n", column, up, down);
         const std::string got =
-            outcome_of(data::read_text("log", with_times(table), for_outages()));
+            outcome_of(lockstep::logs::read_text("log", with_times(table), for_outages()));
         INFO(got);
         CHECK(got.contains(advice));
     };

@@ -22,17 +22,18 @@ struct Case {
     const char* notation = "";  ///< for --decimal or --dates
 };
 
-data::ReadOptions options_of(const Case& one) {
-    return {"", one.column, one.unit, data::Measure::Outage, {}, one.notation, one.notation};
+lockstep::logs::ReadOptions options_of(const Case& one) {
+    return {"", one.column,   one.unit,    lockstep::logs::Measure::Outage,
+            {}, one.notation, one.notation};
 }
 
-void expect(const Case& one, const Result<std::vector<data::Series>>& read) {
+void expect(const Case& one, const Result<std::vector<lockstep::logs::Series>>& read) {
     std::string got;
     if (read) {
-        const data::Series& series = read.value().front();
-        for (const data::Point& point : series.points)
+        const lockstep::logs::Series& series = read.value().front();
+        for (const lockstep::logs::Point& point : series.points)
             got += fmt::format("{:g} ", static_cast<double>(point.length.ns) / 1e9);
-        for (const data::Skipped& skipped : series.skipped)
+        for (const lockstep::logs::Skipped& skipped : series.skipped)
             if (skipped.unreadable) got += fmt::format("?{} ", skipped.first_line);
         got += fmt::format(". {}d", series.observed.ns / seconds(86'400).ns);
     } else {
@@ -50,7 +51,7 @@ void expect_all(std::initializer_list<Case> cases, const std::string& before = "
         int day = 0;
         for (const char c : fmt::format("{}{}{}", before, one.text, after))
             text += c == '@' ? fmt::format("2026-03-{:02} 10:00:00", ++day) : std::string(1, c);
-        expect(one, data::read_text("table", text, options_of(one)));
+        expect(one, lockstep::logs::read_text("table", text, options_of(one)));
     }
 }
 
@@ -75,7 +76,7 @@ TEST_CASE("tables: exported files are read whole") {
              {"grafana-series.csv", "0.005 0.005 0.005 0.005 0.005 0.005 . 20d", "Value", "ms"},
              {"prometheus-range.json", "0.5 2 ."},
              {"ping-outage.txt", "60 ."}})
-        expect(one, data::read_series(
+        expect(one, lockstep::logs::read_series(
                         {std::string(places::test_dir) + "/extras/advisor/logs/tables/" + one.text},
                         options_of(one)));
 }

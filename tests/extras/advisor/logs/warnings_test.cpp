@@ -31,7 +31,7 @@ std::string collector_line(const std::string& decoration, std::int64_t ms) {
 
 /// "2026-03-01T00:00:00.000" and later.
 std::string march_time(std::int64_t ms) {
-    std::string text = data::wall_time_text(WallTime{} + milliseconds(1'772'323'200'000 + ms));
+    std::string text = input::wall_time_text(WallTime{} + milliseconds(1'772'323'200'000 + ms));
     text[10] = 'T';
     return text.substr(0, text.size() - 1);
 }
@@ -178,23 +178,23 @@ TEST_CASE("data: a monitor beside a collector's log adds only the pauses of the 
             files = {folder.write("gc.log", logs.collector), folder.write("app.log", logs.monitor)};
         if (seed % 3 > 1) std::swap(files[0], files[1]);
         INFO("seed " << seed << "\n" << logs.both.substr(0, 2'000));
-        const auto read = data::read_series(files, {});
+        const auto read = lockstep::logs::read_series(files, {});
         REQUIRE(read.ok());
         REQUIRE(read.value().size() == 1);
         std::vector<std::int64_t> found;
-        for (const data::Point& point : read.value()[0].points)
+        for (const lockstep::logs::Point& point : read.value()[0].points)
             found.push_back(point.length.ns / 1'000'000);
         REQUIRE(found == logs.pauses);
-        const auto alone = data::read_text("gc.log", logs.collector, {});
+        const auto alone = lockstep::logs::read_text("gc.log", logs.collector, {});
         REQUIRE(read.value()[0].observed - alone.value()[0].observed < seconds(1));
-        REQUIRE(data::summarise(files, {}).value()[0].histogram.count() == found.size());
+        REQUIRE(lockstep::logs::summarise(files, {}).value()[0].histogram.count() == found.size());
     }
 }
 
 TEST_CASE("data: logs of warnings are replicas, copies or a rotated set") {
     const program::Folder folder;
     const auto read = [&](const std::string& first, const std::string& second) {
-        return outcome_of(data::read_series(
+        return outcome_of(lockstep::logs::read_series(
             {folder.write("a.log", with_times(first)), folder.write("a.log.1", with_times(second))},
             {}));
     };

@@ -15,7 +15,7 @@
 #include <tuple>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 Time at_ms(std::int64_t ms) {
@@ -280,7 +280,7 @@ TEST_CASE("adapter-rules: the server is blamed only after its old leader has com
         story.confirm(0, 14'001, 14'002);
         story.end(0, 14'100);
         CHECK(outcome() == Outcome::ToldLate);
-        story.setup.server = live::server_kind("redis-failover");
+        story.setup.server = server_kind("redis-failover");
         CHECK(outcome() == Outcome::ServerLimit);
     }
 }
@@ -362,4 +362,4 @@ TEST_CASE("adapter-rules: an expected failure hides nothing else") {
     CHECK(code({Outcome::Passed}, stuck) == ExitCode::Inconclusive);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -91,12 +91,12 @@ TEST_CASE("kubernetes: a missing or wrong program is named") {
 }
 
 TEST_CASE("kubernetes: the report names the version, and any that is emulated") {
-    const live::ServerKind& kind = *live::server_kind("kubernetes");
+    const real::ServerKind& kind = *real::server_kind("kubernetes");
     const auto named = [&](const std::string& version, const std::string& seen_folder) {
         const Folder folder;
-        const live::Node node{"127.0.0.1", {1, 2, 3}, folder.path(), seen_folder};
+        const real::Node node{"127.0.0.1", {1, 2, 3}, folder.path(), seen_folder};
         const auto steps = kind.steps({stand_in(folder, "kube-apiserver", version), {node}});
-        std::string text = live::version_in(kind, steps.back().probe, "");
+        std::string text = real::version_in(kind, steps.back().probe, "");
         const std::string& last_flag = steps.at(1).launch.command.back();
         CHECK(last_flag.starts_with("--emulated-version") == text.ends_with(last_flag));
         return text;

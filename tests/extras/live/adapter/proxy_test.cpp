@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// One connection through a proxy, with both of its ends.
@@ -155,4 +155,4 @@ TEST_CASE("adapter-proxy: a connection to the server is traced to its process") 
     CHECK_FALSE(is_connected_to({unused.number}, tcp_sockets_of({::getpid()})));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Each situation for one server has one trial, which `fill` completes.
@@ -91,4 +91,4 @@ TEST_CASE("adapter-report: a pass names its faults, and all that weakens it") {
     CHECK_FALSE(tells(text, "outage-paused"));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

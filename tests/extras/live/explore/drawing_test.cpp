@@ -10,12 +10,12 @@
 #include <set>
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 Subject subject_on(const std::string& server, Duration ttl = seconds(2)) {
     Subject subject;
-    subject.setup.server = live::server_kind(server);
+    subject.setup.server = server_kind(server);
     subject.setup.expiry = subject.setup.server->expiry;
     subject.setup.ttl = subject.setup.lease = ttl;
     subject.setup.patience = ttl * 3 + seconds(9);
@@ -25,7 +25,7 @@ Subject subject_on(const std::string& server, Duration ttl = seconds(2)) {
 }  // namespace
 
 TEST_CASE("explore-drawing: each drawn episode can be played, and ends its faults in time") {
-    for (const live::ServerKind& kind : live::server_kinds())
+    for (const ServerKind& kind : server_kinds())
         for (const Duration ttl : {milliseconds(50), seconds(2), seconds(600)})
             for (std::uint64_t seed = 1; seed <= 30; ++seed) {
                 Subject subject = subject_on(kind.name, ttl);
@@ -154,4 +154,4 @@ TEST_CASE("explore-drawing: a fault that cannot be played is named") {
     CHECK(names("know only pause"));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -17,15 +17,15 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 /// Warns and returns nothing if this machine cannot run the lock.
 std::optional<Subject> redis_lock(const std::string& lock) {
     Subject subject;
     Setup& setup = subject.setup;
-    setup.server = live::server_kind("redis");
-    const auto program = live::find_program(*setup.server, "");
+    setup.server = server_kind("redis");
+    const auto program = find_program(*setup.server, "");
     std::string why = program ? sandbox::why_unavailable() : program.error().message;
     if (test::program::shell("/usr/bin/python3 -c 'import socket'").code != 0)
         why = "Python is missing";
@@ -58,7 +58,7 @@ std::string played_text(const Subject& subject, const Episode& episode) {
     posix::Child::function([&] {
         const EpisodeResult result =
             play_episode(subject, episode, {folder.path() + "/world", folder.path() + "/run"});
-        std::string text = result.error + std::string(name_of(result.verdict.outcome)) + '\n';
+        std::string text = result.error + std::string(real::name_of(result.verdict.outcome)) + '\n';
         for (const StoryLine& line : result.story)
             text += std::to_string(line.at.ns / milliseconds(100).ns) + " " + line.text + '\n';
         for (const harness::FaultCount& count : result.faults)
@@ -214,4 +214,4 @@ TEST_CASE("explore-runs: a server that does not come back is a failure") {
     CHECK(text.starts_with("stuck\n"));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

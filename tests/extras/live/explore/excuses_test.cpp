@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 using Kind = sim::FaultKind;
@@ -31,7 +31,7 @@ Time ms(std::int64_t count) {
 /// A run with a lease of 2 s. Times are in ms.
 struct Sketch {
     explicit Sketch(const char* server = "redis") {
-        setup.server = live::server_kind(server);
+        setup.server = server_kind(server);
         setup.expiry = setup.server->expiry;
         setup.ttl = setup.lease = seconds(2);
         setup.patience = seconds(15);
@@ -424,4 +424,4 @@ TEST_CASE("explore-rules: a client is expected to work only if it can") {
     }
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

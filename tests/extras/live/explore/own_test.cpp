@@ -20,7 +20,7 @@ namespace lockstep::test::program {
 namespace {
 
 bool can_simulate_own(const std::string& name) {
-    const live::Service& service = *live::service_named(name);
+    const real::live::Service& service = *real::live::service_named(name);
     std::string why = sandbox::why_unavailable();
     const auto beside =
         std::filesystem::path(places::program).replace_filename(service.servers->program);
@@ -40,9 +40,9 @@ std::string own_line_after(const Answer& answer, const std::string& text) {
     return answer.out.substr(begin, answer.out.find('\n', begin) - begin);
 }
 
-adapter::Subject own_subject_for(const std::string& service, const std::string& kind) {
-    adapter::Subject subject{{}, live::TestOptions(), service};
-    subject.setup.server = live::server_kind(kind);
+real::live::Subject own_subject_for(const std::string& service, const std::string& kind) {
+    real::live::Subject subject{{}, real::live::TestOptions(), service};
+    subject.setup.server = real::server_kind(kind);
     subject.setup.ttl = subject.setup.lease = seconds(2);
     subject.setup.patience = seconds(20);
     return subject;
@@ -148,10 +148,10 @@ TEST_CASE("own-clients: a service that runs already cannot be simulated") {
 
 TEST_CASE("own-clients: only servers drift, and only as far as their service promises") {
     using Kind = sim::FaultKind;
-    const adapter::Subject ours = own_subject_for("lockstepd", "lockstepd-cluster");
-    const adapter::Subject etcd = own_subject_for("etcd", "etcd-cluster");
-    const auto is_refused = [](const adapter::Subject& subject, const sim::FaultPlan& plan) {
-        return !adapter::why_unplayable(subject, {1, 3, seconds(5), plan}).empty();
+    const real::live::Subject ours = own_subject_for("lockstepd", "lockstepd-cluster");
+    const real::live::Subject etcd = own_subject_for("etcd", "etcd-cluster");
+    const auto is_refused = [](const real::live::Subject& subject, const sim::FaultPlan& plan) {
+        return !real::live::why_unplayable(subject, {1, 3, seconds(5), plan}).empty();
     };
     CHECK_FALSE(is_refused(ours, {own_fault(Kind::ClockDrift, "n1", 10'000)}));
     CHECK(is_refused(ours, {own_fault(Kind::ClockDrift, "n1", 6'000),
@@ -160,9 +160,9 @@ TEST_CASE("own-clients: only servers drift, and only as far as their service pro
     CHECK(is_refused(etcd, {own_fault(Kind::ClockDrift, "n1", 100)}));
     std::size_t drifts = 0;
     for (std::uint64_t seed = 1; seed <= 300; ++seed) {
-        const adapter::Episode episode = adapter::drawn_episode(ours, seed);
-        CHECK(adapter::why_unplayable(ours, episode).empty());
-        CHECK(adapter::why_unplayable(etcd, adapter::drawn_episode(etcd, seed)).empty());
+        const real::live::Episode episode = real::live::drawn_episode(ours, seed);
+        CHECK(real::live::why_unplayable(ours, episode).empty());
+        CHECK(real::live::why_unplayable(etcd, real::live::drawn_episode(etcd, seed)).empty());
         for (const sim::Fault& fault : episode.faults)
             drifts += fault.kind == Kind::ClockDrift ? 1 : 0;
     }
@@ -171,7 +171,7 @@ TEST_CASE("own-clients: only servers drift, and only as far as their service pro
 
 TEST_CASE("own-clients: servers may be silent after a cut for as long as TCP backs off") {
     const auto left = [](sim::FaultKind kind, Duration now) {
-        return adapter::back_off_left(
+        return real::live::back_off_left(
             {{own_fault(kind, "n1"), {true, 0}, {}, seconds(2).ns, seconds(58).ns}}, now.ns);
     };
     // After this cut, ZooKeeper grants a lock again only 54 s later.
@@ -189,7 +189,7 @@ TEST_CASE("own-clients: an expected violation hides no other") {
         finding.state = history::State::Violated;
     }
     const auto kind = [&](const std::vector<std::string>& known) {
-        return adapter::worst_of(report, known).value_or(adapter::BrokenPromise()).kind;
+        return real::live::worst_of(report, known).value_or(real::live::BrokenPromise()).kind;
     };
     CHECK(kind({}) == "LOCK-1");
     CHECK(kind({"LOCK-1"}) == "LOCK-2");
@@ -197,12 +197,12 @@ TEST_CASE("own-clients: an expected violation hides no other") {
 }
 
 TEST_CASE("own-clients: a known bug is named only for its version, and only after its fault") {
-    const adapter::Subject etcd = own_subject_for("etcd", "etcd-cluster");
-    const adapter::PlayedFault pause{
+    const real::live::Subject etcd = own_subject_for("etcd", "etcd-cluster");
+    const real::PlayedFault pause{
         own_fault(sim::FaultKind::Pause, "n1"), {true, 0}, {}, seconds(1).ns, seconds(6).ns};
     const auto cause = [&](const std::string& version, Duration at) {
-        return adapter::known_causes(etcd, version,
-                                     {"LOCK-1", {adapter::Outcome::TwoHolders}, at.ns}, {pause});
+        return real::live::known_causes(etcd, version,
+                                        {"LOCK-1", {real::Outcome::TwoHolders}, at.ns}, {pause});
     };
     CHECK(cause("etcd 3.4.23", milliseconds(6'100)).contains("15247"));
     CHECK(cause("etcd 3.5.16", milliseconds(6'100)).contains("has the fix"));
@@ -210,18 +210,18 @@ TEST_CASE("own-clients: a known bug is named only for its version, and only afte
     CHECK(cause("etcd 3.4.23", milliseconds(500)).empty());
     CHECK(cause("etcd 3.4.23", seconds(60)).empty());
 
-    const adapter::PlayedFault jump{own_fault(sim::FaultKind::ClockStep, "n1"), {true, 0}, {}};
-    const adapter::BrokenPromise stuck{"stuck", {adapter::Outcome::Stuck}, seconds(30).ns};
-    CHECK_FALSE(adapter::known_causes(etcd, "etcd 3.4.23", stuck, {jump}).empty());
-    CHECK(adapter::known_causes(etcd, "etcd 3.4.23", stuck, {pause}).empty());
-    CHECK(adapter::known_causes(etcd, "etcd 3.5.16", stuck, {jump}).empty());
+    const real::PlayedFault jump{own_fault(sim::FaultKind::ClockStep, "n1"), {true, 0}, {}};
+    const real::live::BrokenPromise stuck{"stuck", {real::Outcome::Stuck}, seconds(30).ns};
+    CHECK_FALSE(real::live::known_causes(etcd, "etcd 3.4.23", stuck, {jump}).empty());
+    CHECK(real::live::known_causes(etcd, "etcd 3.4.23", stuck, {pause}).empty());
+    CHECK(real::live::known_causes(etcd, "etcd 3.5.16", stuck, {jump}).empty());
 }
 
 TEST_CASE("own-clients: no library is blamed for the old leader of any etcd 3") {
-    const adapter::Subject etcd = own_subject_for("etcd", "etcd-cluster");
+    const real::live::Subject etcd = own_subject_for("etcd", "etcd-cluster");
     for (const char* const version : {"etcd 3.4.23", "etcd 3.5.16", "etcd 3.6.0"})
-        CHECK_FALSE(live::old_leader_limit(*etcd.setup.server, version).empty());
-    CHECK(live::old_leader_limit(*etcd.setup.server, "ZooKeeper 3.8.0").empty());
+        CHECK_FALSE(real::old_leader_limit(*etcd.setup.server, version).empty());
+    CHECK(real::old_leader_limit(*etcd.setup.server, "ZooKeeper 3.8.0").empty());
 }
 
 }  // namespace lockstep::test::program

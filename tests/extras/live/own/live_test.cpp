@@ -30,7 +30,7 @@ TEST_CASE("live: a client that was cut off or paused writes too late, unless it 
     const Folder folder;
     const std::string test = "live redis --aim holder --fault-for 2s --ttl 1s --run-for 3s";
     const Answer late =
-        folder.lockstep_says(test + (live::why_no_networks().empty() ? " --faults cut" : ""));
+        folder.lockstep_says(test + (real::live::why_no_networks().empty() ? " --faults cut" : ""));
     INFO(late.out);
     CHECK(late.code == 1);
     CHECK(late.out.find("wrote after its lease was over") != std::string::npos);
@@ -147,9 +147,9 @@ TEST_CASE("live: nothing remains after kill -9", "[long]") {
 }
 
 TEST_CASE("live: a run that shows nothing does not count as good") {
-    live::TestResult result;
+    real::live::TestResult result;
     result.report.findings = history::Findings().finish();
-    live::Score score;
+    real::live::Score score;
     score.add(result);
     CHECK(score.worst() == "held in 1");
     result.inconclusive = "no client got the lock";

@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 #include <system_error>
 
-namespace lockstep::live {
+namespace lockstep::real::live {
 namespace {
 
 /// A test with a lease of 10 s in which nothing broke.
@@ -144,4 +144,4 @@ TEST_CASE("live: Valkey is not called Redis") {
     CHECK(redis_product(info + "valkey_version:9.1.0\r\n") == "Valkey 9.1.0");
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::real::live

@@ -11,8 +11,8 @@
 namespace lockstep::test::program {
 namespace {
 
-adapter::EpisodeRepro sample_repro() {
-    adapter::EpisodeRepro repro;
+real::live::EpisodeRepro sample_repro() {
+    real::live::EpisodeRepro repro;
     repro.story = "two-holders: \x1b[31m\n\nsecond paragraph";
     repro.options.adapter = "touch ran; echo \"a,b\" 'c\\d'\n# \xc3\xa4";
     repro.options.server_command = "touch ran {port}";
@@ -33,8 +33,8 @@ adapter::EpisodeRepro sample_repro() {
     return repro;
 }
 
-Result<adapter::EpisodeRepro> loaded(const std::string& path) {
-    adapter::EpisodeRepro repro;
+Result<real::live::EpisodeRepro> loaded(const std::string& path) {
+    real::live::EpisodeRepro repro;
     if (const auto error = repro.read(path)) return *error;
     return repro;
 }
@@ -86,7 +86,7 @@ TEST_CASE("seeds: the seeds of a settings file do not make live explore") {
 
 TEST_CASE("seeds: a repro is read as it was written, and tells an edit") {
     const Folder folder;
-    adapter::EpisodeRepro written = sample_repro();
+    real::live::EpisodeRepro written = sample_repro();
     const auto read = loaded(folder.write("a.toml", written.text()));
     REQUIRE(read);
     CHECK_FALSE(read.value().edited);

@@ -19,7 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 std::string error_of_child(const std::function<void()>& body) {
@@ -54,7 +54,7 @@ void check_crash(const std::string& options, bool (*is_victim)(pid_t)) {
     auto started = posix::Child::program({.command = {"/bin/sh", "-c", command}});
     REQUIRE(started);
     posix::Child& program = started.value();
-    for (; program.is_running(); live::sleep_for(milliseconds(5)))
+    for (; program.is_running(); sleep_for(milliseconds(5)))
         for (const pid_t process : posix::descendants_of(program.id()))
             if (is_victim(process)) ::kill(process, SIGABRT);
     INFO(options << "\n" << folder.read("out"));
@@ -84,7 +84,7 @@ TEST_CASE("own-bug: it does not count as a run that differs") {
 
 TEST_CASE("own-bug: each command reports a crash of its own processes as such") {
     std::string why = sandbox::why_unavailable();
-    if (!posix::installed("redis-server") || live::service_named("redis")->reach == nullptr)
+    if (!posix::installed("redis-server") || service_named("redis")->reach == nullptr)
         why = "Redis or its client is missing";
     if (!why.empty()) {
         test::skipped(why);
@@ -127,4 +127,4 @@ TEST_CASE("seeds: a story has one gap, and only the faults that matter") {
     CHECK(!text.contains(" ends"));
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::real::live {
 namespace {
 
 using harness::ExitCode;
@@ -24,7 +24,7 @@ Played run_with(Outcome outcome, std::uint64_t grants = 9, std::uint64_t fired =
     played.result.grants = grants;
     played.result.faults = {{"pause", 3, fired, 3 - fired}};
     if (played.failed()) {
-        played.result.kind = name_of(outcome);
+        played.result.kind = real::name_of(outcome);
         played.repeats = true;
     }
     return played;
@@ -175,4 +175,4 @@ TEST_CASE("seeds: a merged report still says what its kind of lock was not teste
     CHECK(summary_has(merged.value(), "dies without its job") == is_wrapper);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::live

@@ -204,17 +204,17 @@ TEST_CASE("simulate: a client that spins ends the test with its name") {
     if (!can_simulate()) return;
     const Folder folder;
     std::filesystem::create_directory(folder.path() + "/world");
-    adapter::Setup setup;
-    setup.server = live::server_kind("file");
+    real::Setup setup;
+    setup.server = real::server_kind("file");
     setup.command = "i=0; while :; do i=$((i + 1)); done";
-    adapter::Simulation simulation{1, folder.path() + "/world", folder.path() + "/log"};
+    real::Simulation simulation{1, folder.path() + "/world", folder.path() + "/log"};
     simulation.longest_computation = milliseconds(200);
     posix::Child::function([&] {
         try {
-            const auto engine = adapter::make_simulated_engine(setup, simulation);
+            const auto engine = real::make_simulated_engine(setup, simulation);
             engine->start_client(0, {});
             while (engine->now() < seconds(10).ns) engine->wait_until(seconds(10).ns);
-        } catch (const adapter::Refusal& refusal) {
+        } catch (const real::Refusal& refusal) {
             folder.write("error", refusal.what());
         }
         return 0;
@@ -244,7 +244,7 @@ TEST_CASE("simulate: nothing remains after kill -9") {
 
 TEST_CASE("simulate: guests get no variable that differs between two shells") {
     const auto has = [](const std::string& entry) {
-        const std::vector<std::string> all = adapter::users_environment("node");
+        const std::vector<std::string> all = real::users_environment("node");
         return std::ranges::contains(all, entry);
     };
     for (const auto& [name, is_kept] : {std::pair{"WINDOWID", false},
@@ -262,7 +262,7 @@ TEST_CASE("simulate: guests get no variable that differs between two shells") {
 TEST_CASE("simulate: a command gets each variable that it names") {
     ::setenv("CI_JOB_LOCKSTEP_DIR", "/here", 1);
     const auto gets_it = [](const std::string& command) {
-        const std::vector<std::string> all = adapter::users_environment("/sandbox/a", command);
+        const std::vector<std::string> all = real::users_environment("/sandbox/a", command);
         return std::ranges::contains(all, "CI_JOB_LOCKSTEP_DIR=/here");
     };
     CHECK(gets_it("node $CI_JOB_LOCKSTEP_DIR/lock.js"));
@@ -272,9 +272,9 @@ TEST_CASE("simulate: a command gets each variable that it names") {
 }
 
 TEST_CASE("simulate: files that runs share change no run of PostgreSQL", "[long]") {
-    adapter::Setup setup;
-    setup.server = live::server_kind("postgres");
-    const auto program = live::find_program(*setup.server, "");
+    real::Setup setup;
+    setup.server = real::server_kind("postgres");
+    const auto program = real::find_program(*setup.server, "");
     if (!program) skipped(program.error().message);
     if (!program || !can_simulate()) return;
     setup.server_program = program.value();
@@ -285,7 +285,7 @@ TEST_CASE("simulate: files that runs share change no run of PostgreSQL", "[long]
         const std::string path = folder.path() + "/" + name;
         std::filesystem::create_directory(path);
         posix::Child::function([&] {
-            const auto engine = adapter::make_simulated_engine(setup, {5, path, path + ".log"});
+            const auto engine = real::make_simulated_engine(setup, {5, path, path + ".log"});
             engine->start_servers();
             while (!engine->are_servers_ready())
                 engine->wait_until(engine->now() + milliseconds(20).ns);

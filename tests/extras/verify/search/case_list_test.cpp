@@ -5,7 +5,7 @@
 
 #include <set>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Plays all cases but those in other interleavings, and returns their keys.
@@ -87,4 +87,4 @@ TEST_CASE("cases: a full queue keeps the best, and counts what it drops") {
     CHECK(frontier.left(Part::LookAlikes) == added - kept.size());
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -4,7 +4,7 @@
 #include "tests/extras/verify/search/made_up_runs.hpp"
 #include "tests/support/catch.hpp"
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 bool never_fails(const Episode& /*control*/) {
@@ -40,7 +40,7 @@ struct BlameRow {
     std::int64_t lasts;  ///< this and the next one: in seconds
     std::int64_t checked_at;
     Controls::Blame expected{};
-    adapter::Outcome outcome = adapter::Outcome::CheckFailed;
+    Outcome outcome = Outcome::CheckFailed;
     void (*change)(Subject&) = [](Subject&) {};
 };
 
@@ -75,7 +75,7 @@ Controls::Blame blame_in(const BlameRow& row) {
 TEST_CASE("controls: a failure is excused only by a control run that has its reason") {
     using enum FaultKind;
     using enum Excuse;
-    using enum adapter::Outcome;
+    using enum Outcome;
     const auto own_pause = [](Subject& one) { one.application.has_own_longest_pause = true; };
     const auto own_outage = [](Subject& one) { one.application.has_own_longest_outage = true; };
     const auto own_server = [](Subject& one) { one.setup.parts[0].server = nullptr; };
@@ -127,4 +127,4 @@ TEST_CASE("controls: outages end before the data expires, and the pass says so")
     CHECK(controls.warnings().size() == 1);
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -4,7 +4,7 @@
 #include "tests/extras/verify/search/made_up_runs.hpp"
 #include "tests/support/catch.hpp"
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 /// Test fixture: passes one run's result, `played`, to FollowUp. If FollowUp asks for another run,
@@ -50,14 +50,14 @@ struct FollowedCase {
     /// the workers get more time. Their last request comes `after` the normal end.
     static void recover(Played& one, Duration after) {
         Observed& run = one.result.observed;
-        one.result.excused = {adapter::Outcome::CheckFailed};
+        one.result.excused = {Outcome::CheckFailed};
         run.recovery = Recovery{seconds(900)};
         run.overtime_from = seconds(10);
         run.places.back().at = run.overtime_from + after;
         run.hints = {{.first_receive = run.places.size() - 1, .shape = 5, .is_new = true}};
     }
 
-    Observed& end_again_as(adapter::Outcome outcome) {
+    Observed& end_again_as(Outcome outcome) {
         RunResult& result = again.emplace().result;
         result.kind = name_of(result.verdict.outcome = outcome);
         return result.observed;
@@ -86,11 +86,11 @@ TEST_CASE("follow-up: the run without skips decides about a pass after a skip") 
         CHECK(one.further_runs.at(0).unskipped_from == seconds(1));
     }
     SECTION("it hangs") {
-        one.end_again_as(adapter::Outcome::Stuck).last_loops = {{1, {7}, true}};
+        one.end_again_as(Outcome::Stuck).last_loops = {{1, {7}, true}};
         CHECK(excuse_in(one.settled()).starts_with("skipped-time"));
     }
     SECTION("it fails the check") {
-        one.end_again_as(adapter::Outcome::CheckFailed);
+        one.end_again_as(Outcome::CheckFailed);
         CHECK(one.settled().failed() == 1);
     }
     SECTION("it is interrupted") {
@@ -103,7 +103,7 @@ TEST_CASE("follow-up: the run without skips decides about a pass after a skip") 
 TEST_CASE("follow-up: a pass without skips excuses a failure only if its faults strike alike") {
     FollowedCase one;
     RunResult& failure = one.played.result;
-    failure.kind = name_of(failure.verdict.outcome = adapter::Outcome::CheckFailed);
+    failure.kind = name_of(failure.verdict.outcome = Outcome::CheckFailed);
     failure.observed.struck_at = {seconds(1), seconds(200)};
     failure.observed.skipped_earlier = seconds(100);
     one.again = one.played;
@@ -135,7 +135,7 @@ TEST_CASE("follow-up: a recovery that needs a skip gets no longer --for, and is 
     one.skip_a_renewal();
     FollowedCase::recover(one.played, seconds(800));
     SECTION("the check fails without skips") {
-        one.end_again_as(adapter::Outcome::CheckFailed);
+        one.end_again_as(Outcome::CheckFailed);
         const std::string excuse = excuse_in(one.settled());
         CHECK(excuse.starts_with("skipped-time"));
         CHECK(!excuse.contains("--for"));
@@ -145,10 +145,10 @@ TEST_CASE("follow-up: a recovery that needs a skip gets no longer --for, and is 
         CHECK(excuse_in(one.settled()).contains("set --for 271s"));
     }
     SECTION("nobody waited for the data that was being renewed") {
-        one.end_again_as(adapter::Outcome::CheckFailed);
+        one.end_again_as(Outcome::CheckFailed);
         one.played.result.observed.skip = Skip{seconds(1), {{1, {7}, true}}, {{2, {8}, true}}, 1};
         CHECK(excuse_in(one.settled()).starts_with("slow-recovery"));
     }
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -8,7 +8,7 @@
 #include <vector>
 
 /// Runs without a process, a server or the sandbox.
-namespace lockstep::verify::made_up {
+namespace lockstep::real::verify::made_up {
 
 using Sends = std::vector<std::uint32_t>;  ///< how many requests each worker makes
 
@@ -81,9 +81,9 @@ inline Subject subject_with(std::size_t workers, const std::vector<FaultKind>& k
     Subject subject{.application = {.commands = std::vector<std::string>(workers),
                                     .kinds = kinds,
                                     .servers = {{true, true, true, 0, true, true}}}};
-    subject.setup.parts.emplace_back().server = live::server_kind("redis");
+    subject.setup.parts.emplace_back().server = server_kind("redis");
     subject.setup.client_names = program_names(workers, 0);
     return subject;
 }
 
-}  // namespace lockstep::verify::made_up
+}  // namespace lockstep::real::verify::made_up

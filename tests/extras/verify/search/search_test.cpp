@@ -10,7 +10,7 @@
 
 #include <set>
 
-namespace lockstep::verify {
+namespace lockstep::real::verify {
 namespace {
 
 struct MadeUpSearch {
@@ -40,7 +40,7 @@ struct MadeUpSearch {
             result.faults.push_back({std::string(to_string(fault.kind)), 1, 1, 0});
         result.observed.complaint = complaint(episode);
         if (!result.observed.complaint.empty())
-            result.kind = name_of(result.verdict.outcome = adapter::Outcome::CheckFailed);
+            result.kind = name_of(result.verdict.outcome = Outcome::CheckFailed);
         return played;
     }
 
@@ -279,4 +279,4 @@ TEST_CASE("search: a list of faults gets no further kind, and the limits follow 
     CHECK(application().longest_outage == seconds(600));
 }
 
-}  // namespace lockstep::verify
+}  // namespace lockstep::real::verify

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 std::string names_of(const Telling& t, const std::vector<sim::ProcessId>& servers) {
@@ -19,7 +19,7 @@ Place message_before(const Telling& t, Place committed) {
     for (Place place = committed; place-- > 0;) {
         if (t.log.time(place) != t.log.time(committed)) break;
         if (t.log.process(place) == t.log.process(committed) &&
-            std::holds_alternative<MessageTaken>(t.log.at(place).what))
+            std::holds_alternative<harness::MessageTaken>(t.log.at(place).what))
             return place;
     }
     return nowhere;
@@ -182,4 +182,4 @@ bool blame_loss_of(Telling& t, const LostCommit& lost, LogIndex preferred) {
            blame_lost_entry(t, voters_of(t, t.log.process(lost.committed), lost.committed), index);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 Place appended_by(const Telling& t, sim::ProcessId server, LogIndex index, Place by) {
@@ -120,4 +120,4 @@ void show_last_commit(Telling& t) {
             if (vote->term == elected->term) t.step(place, Rank::Linked);
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

@@ -6,7 +6,7 @@
 #include <map>
 #include <variant>
 
-namespace lockstep::harness {
+namespace lockstep::repro {
 namespace {
 
 /// Says why the leader serves nobody, as far as events show it.
@@ -25,7 +25,7 @@ void show_stuck_leader(Telling& t, sim::ProcessId leader, Place since) {
 
 Place last_message(const Telling& t, sim::ProcessId from, sim::ProcessId to, Place by) {
     for (Place place = by + 1; place-- > 0;) {
-        const auto* taken = std::get_if<MessageTaken>(&t.log.at(place).what);
+        const auto* taken = std::get_if<harness::MessageTaken>(&t.log.at(place).what);
         if (taken == nullptr || taken->from != from || t.log.process(place) != to) continue;
         return t.log.sending_of(taken->number);
     }
@@ -46,8 +46,9 @@ void tell_unanswered(Telling& t) {
     for (Place place = since; place <= t.at; ++place) {
         if (t.log.process(place) != client || t.log.time(place) < from) continue;
         const auto& what = t.log.at(place).what;
-        if (const auto* line = std::get_if<MessageLine>(&what)) ++sent_and_received[line->to].first;
-        if (const auto* taken = std::get_if<MessageTaken>(&what))
+        if (const auto* line = std::get_if<harness::MessageLine>(&what))
+            ++sent_and_received[line->to].first;
+        if (const auto* taken = std::get_if<harness::MessageTaken>(&what))
             ++sent_and_received[taken->from].second;
     }
     std::vector<std::string> counts;
@@ -92,4 +93,4 @@ void tell_lagging_follower(Telling& t) {
     }
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro

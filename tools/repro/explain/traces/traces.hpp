@@ -6,7 +6,7 @@
 #include <vector>
 
 /// Follows one log entry, request or process through the log of a run.
-namespace lockstep::harness {
+namespace lockstep::repro {
 
 class Causality;
 
@@ -72,4 +72,4 @@ bool tell_own_kind(Telling& t);
 /// The same for the kinds that the Raft kit reports.
 bool tell_replica_kind(Telling& t);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::repro
