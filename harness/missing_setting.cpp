@@ -1,7 +1,7 @@
 #include "harness/missing_setting.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 #include "properties/facts/property_traits.hpp"
 
 #include <algorithm>

@@ -1,10 +1,10 @@
 #include "harness/run.hpp"
 
 #include "core/base/assert.hpp"
-#include "harness/crash_trap.hpp"
-#include "harness/debugger.hpp"
-#include "harness/engine.hpp"
-#include "harness/run_witness.hpp"
+#include "harness/engine/crash_trap.hpp"
+#include "harness/engine/debugger.hpp"
+#include "harness/engine/engine.hpp"
+#include "harness/engine/run_witness.hpp"
 
 #include <exception>
 

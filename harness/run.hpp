@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 #include "scenarios/format/scenario.hpp"
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/engine.hpp"
+#include "harness/engine/engine.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/run.hpp"
 #include "properties/suite.hpp"

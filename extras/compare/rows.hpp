@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/result.hpp"
-#include "scenarios/format/known_systems.hpp"
+#include "scenarios/plan/known_systems.hpp"
 
 #include <string>
 #include <vector>

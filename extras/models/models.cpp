@@ -12,8 +12,8 @@
 #include "extras/models/redis/redis_service.hpp"
 #include "extras/models/redlock/redlock_service.hpp"
 #include "extras/models/zookeeper/zookeeper_service.hpp"
-#include "harness/built_in.hpp"
-#include "scenarios/format/known_systems.hpp"
+#include "harness/services/built_in.hpp"
+#include "scenarios/plan/known_systems.hpp"
 
 #include <algorithm>
 #include <memory>

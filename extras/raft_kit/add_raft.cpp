@@ -2,7 +2,7 @@
 #include "extras/raft_kit/kit_service.hpp"
 #include "extras/raft_kit/packet.hpp"
 #include "extras/raft_kit/scenario_files.hpp"
-#include "harness/bound_rafts.hpp"
+#include "harness/services/bound_rafts.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/format/operated_services.hpp"
 #include "scenarios/format/scenario_fields.hpp"

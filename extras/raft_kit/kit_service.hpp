@@ -1,7 +1,7 @@
 #pragma once
 
 #include "extras/raft_kit/run.hpp"
-#include "harness/bound_rafts.hpp"
+#include "harness/services/bound_rafts.hpp"
 #include "scenarios/services/raft/raft_service.hpp"
 
 #include <memory>

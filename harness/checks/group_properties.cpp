@@ -1,7 +1,7 @@
 #include "harness/checks/group_properties.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 #include "scenarios/services/raft/groups.hpp"
 
 #include <memory>

@@ -1,7 +1,7 @@
 #include "harness/checks/node_properties.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
+#include "harness/services/built_in.hpp"
 #include "properties/facts/margins.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "sim/process.hpp"

@@ -1,8 +1,8 @@
 #include "harness/checks/run_excuses.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/built_in.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "properties/facts/setup.hpp"
 #include "scenarios/format/call_times.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 #include "properties/facts/excuses.hpp"
 #include "scenarios/format/resolve.hpp"
 

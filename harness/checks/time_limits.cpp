@@ -1,6 +1,6 @@
 #include "harness/checks/time_limits.hpp"
 
-#include "harness/built_in.hpp"
+#include "harness/services/built_in.hpp"
 
 #include <algorithm>
 

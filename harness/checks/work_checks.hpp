@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 #include "properties/progress/stall_check.hpp"
 #include "properties/progress/survival_check.hpp"
 #include "properties/progress/work_gaps.hpp"

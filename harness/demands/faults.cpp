@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "scenarios/format/operations.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "sim/fault_traits.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/demand.hpp"
+#include "harness/result/demand.hpp"
 #include "harness/verdict/tally.hpp"
 
 #include <string>

@@ -1,17 +1,17 @@
 #include "harness/demands/table.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/demands/faults.hpp"
 #include "harness/demands/wording.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/missing_setting.hpp"
-#include "harness/own_worker.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/promises.hpp"
+#include "harness/workers/own_worker.hpp"
 
 #include <algorithm>
 #include <array>

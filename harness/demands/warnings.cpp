@@ -4,11 +4,11 @@
 #include "core/base/joined.hpp"
 #include "harness/demands/faults.hpp"
 #include "harness/demands/table.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/verdict/exercise.hpp"
-#include "scenarios/format/run_length.hpp"
 #include "scenarios/format/scenario_values.hpp"
+#include "scenarios/plan/run_length.hpp"
 #include "sim/fault_traits.hpp"
 #include "support/text/text.hpp"
 

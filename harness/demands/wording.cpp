@@ -1,8 +1,8 @@
 #include "harness/demands/wording.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/result/effects.hpp"
 #include "properties/facts/excuses.hpp"
 #include "support/text/text.hpp"
 

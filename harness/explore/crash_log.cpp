@@ -1,12 +1,12 @@
 #include "harness/explore/crash_log.hpp"
 
 #include "core/base/codec.hpp"
-#include "harness/crash_trap.hpp"
-#include "harness/engine.hpp"
+#include "harness/engine/crash_trap.hpp"
+#include "harness/engine/engine.hpp"
+#include "harness/engine/run_witness.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/results_file.hpp"
 #include "harness/explore/summary.hpp"
-#include "harness/run_witness.hpp"
 #include "support/posix/descriptor.hpp"
 
 #include <array>

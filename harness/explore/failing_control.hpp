@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/control_run.hpp"
+#include "harness/engine/control_run.hpp"
 #include "harness/explore/stop_signals.hpp"
 
 #include <cstdint>

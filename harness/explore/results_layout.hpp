@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/codec.hpp"
-#include "harness/demand.hpp"
+#include "harness/result/demand.hpp"
 #include "properties/facts/property.hpp"
 
 #include <cstdint>

@@ -2,8 +2,8 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/control_run.hpp"
 #include "harness/demands/faults.hpp"
+#include "harness/engine/control_run.hpp"
 #include "harness/explore/fault_trials.hpp"
 #include "harness/explore/stop_signals.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "harness/demands/table.hpp"
 #include "harness/explore/explore.hpp"
-#include "harness/verdict.hpp"
+#include "harness/result/overall_verdict.hpp"
 
 #include <chrono>
 #include <functional>

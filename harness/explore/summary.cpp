@@ -1,6 +1,6 @@
 #include "harness/explore/summary.hpp"
 
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "properties/facts/excuses.hpp"
 

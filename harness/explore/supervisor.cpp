@@ -1,7 +1,7 @@
 #include "harness/explore/supervisor.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/debugger.hpp"
+#include "harness/engine/debugger.hpp"
 #include "harness/explore/crash_place.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"

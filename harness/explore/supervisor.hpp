@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/crash_trap.hpp"
+#include "harness/engine/crash_trap.hpp"
 #include "harness/run.hpp"
 
 #include <memory>

@@ -18,7 +18,7 @@
 #endif
 
 #include "core/base/assert.hpp"
-#include "harness/crash_trap.hpp"
+#include "harness/engine/crash_trap.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/summary.hpp"
 

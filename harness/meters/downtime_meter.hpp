@@ -1,7 +1,7 @@
 #pragma once
 
-#include "harness/figures.hpp"
 #include "harness/meters/meter.hpp"
+#include "harness/result/figures.hpp"
 #include "scenarios/format/resolve.hpp"
 
 #include <cstddef>

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/break_meter.hpp"
 #include "harness/meters/meter.hpp"
+#include "harness/result/effects.hpp"
 #include "scenarios/format/resolve.hpp"
 
 #include <bitset>

@@ -1,7 +1,7 @@
 #include "harness/meters/exercise_meter.hpp"
 
 #include "harness/checks/work_checks.hpp"
-#include "scenarios/format/run_length.hpp"
+#include "scenarios/plan/run_length.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 #include "sim/fault_traits.hpp"
 

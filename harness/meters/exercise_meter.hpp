@@ -2,7 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "harness/meters/strength_meter.hpp"
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 #include "properties/progress/stall_check.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "harness/figures.hpp"
 #include "harness/meters/meter.hpp"
+#include "harness/result/figures.hpp"
 #include "properties/progress/work_gaps.hpp"
 #include "scenarios/format/resolve.hpp"
 

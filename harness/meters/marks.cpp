@@ -1,6 +1,6 @@
 #include "harness/meters/marks.hpp"
 
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 
 #include <algorithm>
 #include <utility>

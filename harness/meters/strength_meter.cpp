@@ -1,6 +1,6 @@
 #include "harness/meters/strength_meter.hpp"
 
-#include "scenarios/format/run_length.hpp"
+#include "scenarios/plan/run_length.hpp"
 #include "sim/fault_traits.hpp"
 
 #include <algorithm>

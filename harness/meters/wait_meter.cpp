@@ -1,6 +1,6 @@
 #include "harness/meters/wait_meter.hpp"
 
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "properties/facts/ledger.hpp"
 #include "properties/facts/testimony.hpp"
 

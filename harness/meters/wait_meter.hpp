@@ -2,7 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "harness/meters/meter.hpp"
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 #include "scenarios/format/resolve.hpp"
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "harness/report/counts_json.hpp"
 
 #include "core/base/joined.hpp"
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/verdict/harms.hpp"
 #include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/result_lines.hpp"

@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
-#include "harness/bound_rafts.hpp"
+#include "harness/services/bound_rafts.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "support/text/text.hpp"
 

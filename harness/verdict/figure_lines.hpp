@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/figures.hpp"
+#include "harness/result/figures.hpp"
 
 #include <optional>
 #include <string>

@@ -1,6 +1,6 @@
 #include "harness/verdict/promise_counts.hpp"
 
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/tally.hpp"
 

@@ -1,8 +1,8 @@
 #include "harness/verdict/promise_lines.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/verdict/harms.hpp"
 
 #include <algorithm>

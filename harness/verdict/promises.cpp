@@ -2,8 +2,8 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/result/effects.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "support/text/lists.hpp"
 #include "support/text/text.hpp"

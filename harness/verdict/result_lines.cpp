@@ -2,10 +2,10 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/built_in.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 #include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/promises.hpp"
 #include "properties/facts/excuses.hpp"

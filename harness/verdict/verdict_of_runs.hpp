@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/verdict.hpp"
+#include "harness/result/overall_verdict.hpp"
 #include "harness/verdict/tally.hpp"
 
 #include <string_view>

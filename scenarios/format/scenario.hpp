@@ -84,7 +84,7 @@ struct Cluster {
     /// The processor time that a server needs for each message that it receives or sends.
     Duration message_cost{};
     /// Terms, counters and milliseconds of uptime begin just below this number
-    /// (scenarios/format/age.hpp).
+    /// (scenarios/plan/age.hpp).
     std::uint64_t age = 0;
     bool operator==(const Cluster&) const = default;
 };
@@ -204,7 +204,7 @@ struct RunSettings {
     Switch wire_codec = Switch::Off;  ///< whether messages are encoded and decoded on their way
     bool audits = false;              ///< whether properties/audit checks each step of the core
     /// A listed fault without a trigger starts exactly at its time. Otherwise each seed chooses a
-    /// place in the turn of the worker that it hits (scenarios/format/strikes.hpp). Always true in
+    /// place in the turn of the worker that it hits (scenarios/plan/strikes.hpp). Always true in
     /// repros.
     bool exact_times = false;
     bool operator==(const RunSettings&) const = default;

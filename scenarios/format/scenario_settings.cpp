@@ -3,9 +3,9 @@
 #include "core/base/strings.hpp"
 #include "scenarios/format/choices.hpp"
 #include "scenarios/format/migrations.hpp"
-#include "scenarios/format/run_length.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
+#include "scenarios/plan/run_length.hpp"
 
 #include <algorithm>
 #include <array>

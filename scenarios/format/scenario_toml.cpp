@@ -8,10 +8,10 @@
 #include "scenarios/format/frequency.hpp"
 #include "scenarios/format/migrations.hpp"
 #include "scenarios/format/repro_layout.hpp"
-#include "scenarios/format/run_length.hpp"
 #include "scenarios/format/scenario_text.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "scenarios/format/toml_hints.hpp"
+#include "scenarios/plan/run_length.hpp"
 #include "support/input/document.hpp"
 
 // clang-format off

@@ -1,4 +1,4 @@
-#include "scenarios/format/run_length.hpp"
+#include "scenarios/plan/run_length.hpp"
 #include "scenarios/workloads/workload.hpp"
 
 #include <algorithm>

@@ -5,10 +5,10 @@
 #include "properties/facts/margins.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
+#include "harness/services/built_in.hpp"
 #include "tools/adversary/settings.hpp"
 #include "tools/program/services/all_services.hpp"
 

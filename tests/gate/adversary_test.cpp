@@ -1,5 +1,5 @@
 #include "core/node/routes.hpp"
-#include "scenarios/format/moves.hpp"
+#include "scenarios/plan/moves.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"

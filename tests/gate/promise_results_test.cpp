@@ -2,8 +2,8 @@
 // JUnit.
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/effects.hpp"
 #include "harness/report/counts_json.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/verdict_of_runs.hpp"
 #include "sim/fault_parts.hpp"

@@ -1,5 +1,5 @@
 // Lockstep runs out of memory, or simulated servers run out of processor time.
-#include "harness/crash_trap.hpp"
+#include "harness/engine/crash_trap.hpp"
 #include "harness/explore/isolated.hpp"
 #include "tests/gate/verdict_cases.hpp"
 

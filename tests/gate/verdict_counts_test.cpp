@@ -1,7 +1,7 @@
 // The counts with which a gate begins.
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/effort.hpp"

@@ -1,8 +1,8 @@
 // What a gate tells its user, and whether the user can act on it.
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/effects.hpp"
 #include "harness/explore/stop_signals.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/verdict/verdict_of_runs.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"

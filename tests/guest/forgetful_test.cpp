@@ -1,5 +1,5 @@
 // A user's server that takes locks away too early, and reports each such end truthfully.
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promise_counts.hpp"

@@ -1,8 +1,8 @@
 // Every repro that is written can be read again, and gives the same run.
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 #include "harness/verdict/describe.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_toml.hpp"

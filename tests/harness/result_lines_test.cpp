@@ -1,6 +1,6 @@
 #include "harness/verdict/result_lines.hpp"
 
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 

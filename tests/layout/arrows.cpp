@@ -71,7 +71,7 @@ const std::vector<Arrows>& arrows() {
         {"harness/verdict", {"harness"}},
         {"harness/explore", {"harness/verdict", "support/posix"}},
         {"harness/report", {"harness/explore"}},
-        {"harness/history_export", {"harness"}},
+        {"harness/history", {"harness"}},
         {"tools/repro/story", {"harness/verdict"}},
         {"tools/repro/explain", {"tools/repro/story", "harness/report", "tools/adversary"}},
         {"tools/repro", {"tools/repro/explain"}},
@@ -88,7 +88,7 @@ const std::vector<Arrows>& arrows() {
         {"extras/advisor/advice", {"extras/advisor/model"}},
         {"extras/advisor/page", {"extras/advisor/advice", "tools/lease/page"}},
         {"extras/history/server_events", {"harness"}},
-        {"extras/history/read", {"harness/history_export"}},
+        {"extras/history/read", {"harness/history"}},
         {"extras/history/check", {"extras/history/read"}},
         {"extras/history",
          {"extras/history/check", "extras/history/server_events", "tools/repro/timeline"}},
@@ -128,7 +128,7 @@ const std::vector<Arrows>& arrows() {
          {"tools/testing/verify", "tools/repro/shrink", "tools/program/services"}},
         {"tools/cli", {"harness/report"}},
         {"tools/repro/command",
-         {"tools/cli", "tools/repro/shrink", "tools/repro/timeline", "harness/history_export"}},
+         {"tools/cli", "tools/repro/shrink", "tools/repro/timeline", "harness/history"}},
         {"tools/gate/command", {"tools/repro/command", "tools/gate"}},
         {"tools/lease/command", {"tools/cli", "tools/lease/scenario", "tools/repro/shrink"}},
         {"extras/advisor/command", {"tools/lease/command", "extras/advisor/page"}},
@@ -172,12 +172,12 @@ const std::vector<Guest>& guests() {
         {"cxxabi.h",
          {"tools/testing/common/promise_judge", "sim/fiber", "harness/explore/crash_place"}},
         {"lockstep/", {"tests/manual/"}},
-        {"link.h", {"harness/crash_trap"}},
+        {"link.h", {"harness/engine/crash_trap"}},
         {"elf.h", {"harness/explore/program_hash"}},
-        {"ucontext.h", {"harness/crash_trap"}},
-        {"unwind.h", {"harness/crash_trap"}},
+        {"ucontext.h", {"harness/engine/crash_trap"}},
+        {"unwind.h", {"harness/engine/crash_trap"}},
         {"sys/mman.h",
-         {"sim/fiber", "harness/crash_", "harness/explore/crash_", "tools/gate/changed_code",
+         {"sim/fiber", "harness/engine/crash_", "harness/explore/crash_", "tools/gate/changed_code",
           "tests/extras/fuzz/", "tests/serve/slow_core"}},
         {"toml.hpp", {"scenarios/format/scenario_toml"}},
         {"toml++/", {"scenarios/format/scenario_toml"}},
@@ -369,9 +369,11 @@ std::optional<std::string> objection_to_guest(std::string_view path, std::string
 std::string room_of(std::string_view path) {
     const std::string_view folder = path.substr(0, std::min(path.rfind('/'), path.size()));
     if (folder.starts_with("tests") && !folder.starts_with("tests/bench")) return "tests";
-    // These two are part of harness, because they and it include each other: a run owns its meters
-    // and checks, and they fill in the run's outcome.
-    if (folder == "harness/meters" || folder == "harness/checks") return "harness";
+    // These are parts of one room, because they include each other: a run owns its meters and
+    // checks, and they fill in the run's outcome.
+    for (const char* part : {"checks", "engine", "meters", "result", "services", "workers"})
+        if (folder == std::string("harness/") + part) return "harness";
+    if (folder == "scenarios/plan") return "scenarios/format";
     if (folder == "harness/demands") return "harness/verdict";
     if (folder == "tools/adversary/futures") return "tools/adversary";
     if (folder == "tools/lease/month") return "tools/lease/scenario";

@@ -36,7 +36,7 @@ TEST_CASE("layout: no story, meter or debugger searches the text of a note or of
     constexpr std::array<std::string_view, 7> readers{
         "tools/repro/explain/",    "tools/repro/story/",   "tools/repro/timeline/lease_tracks",
         "tools/repro/every_fault", "tools/repro/narrator", "harness/meters/",
-        "harness/debugger"};
+        "harness/engine/debugger"};
     std::size_t files = 0;
     for (const SourceFile& file : source_tree()) {
         if (std::ranges::none_of(readers, [&](auto start) { return file.path.starts_with(start); }))

@@ -1,6 +1,6 @@
 #include "tools/repro/nearby_timing.hpp"
 
-#include "scenarios/format/moves.hpp"
+#include "scenarios/plan/moves.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/scenario_text.hpp"
 #include "tools/repro/repro.hpp"

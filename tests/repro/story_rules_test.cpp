@@ -1,7 +1,7 @@
 // The general rules of stories. tests/mutants has real bugs for them, under "explained by".
 #include "core/base/assert.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/probes.hpp"
+#include "harness/result/probes.hpp"
 #include "harness/services.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"

@@ -1,4 +1,4 @@
-#include "harness/figures.hpp"
+#include "harness/result/figures.hpp"
 
 #include "harness/catalogue.hpp"
 #include "harness/meters/figure_meter.hpp"

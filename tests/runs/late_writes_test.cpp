@@ -1,9 +1,9 @@
 // Tests that random faults cause writes with an outdated token, which fencing must refuse.
-#include "scenarios/format/late_writes.hpp"
+#include "scenarios/plan/late_writes.hpp"
 
 #include "harness/catalogue.hpp"
-#include "harness/effects.hpp"
 #include "harness/judge.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/services.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/effort.hpp"

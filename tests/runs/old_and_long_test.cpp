@@ -5,7 +5,7 @@
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"

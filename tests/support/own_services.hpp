@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/built_in.hpp"
+#include "harness/services/built_in.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "tools/adversary/adversary_engine.hpp"
 

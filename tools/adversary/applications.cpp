@@ -4,7 +4,7 @@
 #include "core/holder/holder.hpp"
 #include "core/holder/session.hpp"
 #include "core/holder/watcher.hpp"
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 #include "tools/adversary/cluster.hpp"
 #include "tools/adversary/http_callers.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/holder/calls.hpp"
-#include "scenarios/format/moves.hpp"
+#include "scenarios/plan/moves.hpp"
 #include "tools/adversary/client_judge.hpp"
 #include "tools/adversary/futures/http_processes.hpp"
 #include "tools/adversary/futures/users.hpp"

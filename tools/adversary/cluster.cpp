@@ -2,7 +2,7 @@
 
 #include "core/raft/codec.hpp"
 #include "core/wire/codec.hpp"
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "tools/adversary/decisions.hpp"
 #include "tools/adversary/mixed_options.hpp"

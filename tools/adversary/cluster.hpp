@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/server/server.hpp"
-#include "scenarios/format/moves.hpp"
+#include "scenarios/plan/moves.hpp"
 #include "tools/adversary/futures/future.hpp"
 #include "tools/adversary/log_disk.hpp"
 #include "tools/adversary/raft_judge.hpp"

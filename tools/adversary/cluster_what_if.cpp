@@ -1,6 +1,6 @@
 // The moves that copy the world and play a future on the copy. They change nothing in the run.
 #include "core/base/assert.hpp"
-#include "harness/probes.hpp"
+#include "harness/result/probes.hpp"
 #include "tools/adversary/cluster.hpp"
 #include "tools/adversary/mixed_options.hpp"
 

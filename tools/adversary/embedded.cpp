@@ -1,7 +1,7 @@
 // The layer `embedded`: lock servers, and applications that use core/client. Beside the rules of
 // Raft, only what the applications see is checked.
 #include "core/node/ask.hpp"
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 #include "tools/adversary/decisions.hpp"
 #include "tools/adversary/futures/users.hpp"
 #include "tools/adversary/futures/wire_processes.hpp"

@@ -2,7 +2,7 @@
 
 #include "core/node/routes.hpp"
 #include "core/raft/members.hpp"
-#include "scenarios/format/moves.hpp"
+#include "scenarios/plan/moves.hpp"
 #include "tools/adversary/http_judge.hpp"
 #include "tools/adversary/stage.hpp"
 

@@ -1,6 +1,6 @@
 #include "tools/adversary/scale.hpp"
 
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 
 #include <algorithm>
 #include <array>

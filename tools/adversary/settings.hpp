@@ -1,7 +1,7 @@
 #pragma once
 
-#include "scenarios/format/moves.hpp"
 #include "scenarios/format/resolve.hpp"
+#include "scenarios/plan/moves.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
 #include <cstdint>

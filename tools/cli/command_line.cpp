@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/crash_trap.hpp"
+#include "harness/engine/crash_trap.hpp"
 #include "harness/explore/worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/scenario_fields.hpp"

@@ -2,10 +2,10 @@
 
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "harness/verdict/set_options.hpp"
+#include "harness/workers/own_worker.hpp"
 #include "scenarios/format/fault_file.hpp"
 #include "scenarios/format/key_tables.hpp"
 #include "scenarios/format/scenario_toml.hpp"

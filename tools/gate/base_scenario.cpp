@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/explore_store.hpp"
-#include "harness/mixed_variants.hpp"
+#include "harness/services/mixed_variants.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "tools/gate/baseline.hpp"
 #include "tools/gate/checkout.hpp"

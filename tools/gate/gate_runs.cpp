@@ -1,11 +1,11 @@
 #include "tools/gate/gate_runs.hpp"
 
 #include "core/base/hash.hpp"
-#include "harness/control_run.hpp"
+#include "harness/engine/control_run.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/stop_signals.hpp"
-#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "harness/workers/own_worker.hpp"
 #include "scenarios/world/service_rules.hpp"
 #include "tools/gate/plan_weights.hpp"
 #include "tools/gate/probes.hpp"

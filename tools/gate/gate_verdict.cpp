@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/demands/warnings.hpp"
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/promises.hpp"
 #include "support/text/lists.hpp"

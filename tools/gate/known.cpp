@@ -1,7 +1,7 @@
 #include "tools/gate/known.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/mixed_variants.hpp"
+#include "harness/services/mixed_variants.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 #include "support/input/document.hpp"

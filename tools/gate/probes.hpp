@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/probes.hpp"
+#include "harness/result/probes.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "tools/gate/promise_risks.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "tools/gate/gate_verdict.hpp"
 
 #include <algorithm>

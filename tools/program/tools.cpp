@@ -4,7 +4,7 @@
 #include "extras/history/command/commands.hpp"
 #include "extras/real/live/command/commands.hpp"
 #include "extras/real/verify/command/commands.hpp"
-#include "harness/built_in.hpp"
+#include "harness/services/built_in.hpp"
 #include "tools/program/lockstep.hpp"
 #include "tools/program/services/all_services.hpp"
 #include "tools/program/uses.hpp"

@@ -1,6 +1,6 @@
 #include "tools/repro/examine.hpp"
 
-#include "harness/control_run.hpp"
+#include "harness/engine/control_run.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "tools/repro/cause_finder.hpp"
 

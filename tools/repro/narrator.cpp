@@ -1,9 +1,9 @@
 #include "tools/repro/narrator.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
-#include "harness/probes.hpp"
+#include "harness/result/probes.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 #include "properties/facts/design.hpp"
 #include "properties/facts/violation_kind.hpp"
 #include "support/text/program_word.hpp"

@@ -2,7 +2,7 @@
 
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
-#include "scenarios/format/moves.hpp"
+#include "scenarios/plan/moves.hpp"
 
 #include <algorithm>
 #include <vector>

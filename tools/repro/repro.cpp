@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/control_run.hpp"
+#include "harness/engine/control_run.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/isolated.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/base/result.hpp"
+#include "harness/result/overall_verdict.hpp"
 #include "harness/run.hpp"
-#include "harness/verdict.hpp"
 #include "scenarios/format/scenario.hpp"
 #include "tools/repro/fingerprint.hpp"
 

@@ -3,7 +3,7 @@
 #include "extras/history/read/findings.hpp"
 #include "extras/history/read/numbering.hpp"
 #include "extras/history/read/terms.hpp"
-#include "harness/history_export/record.hpp"
+#include "harness/history/record.hpp"
 
 #include <cstdint>
 #include <map>

@@ -2,7 +2,7 @@
 
 #include "extras/history/check/open_call.hpp"
 #include "extras/history/check/overlaps.hpp"
-#include "harness/history_export/record.hpp"
+#include "harness/history/record.hpp"
 
 #include <cstdint>
 

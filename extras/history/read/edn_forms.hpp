@@ -2,7 +2,7 @@
 
 #include "extras/history/read/json_lines.hpp"
 #include "extras/history/read/map_splitter.hpp"
-#include "harness/history_export/record.hpp"
+#include "harness/history/record.hpp"
 
 #include <cstdint>
 #include <functional>

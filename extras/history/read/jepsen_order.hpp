@@ -1,7 +1,7 @@
 #pragma once
 
 #include "extras/history/read/numbering.hpp"
-#include "harness/history_export/record.hpp"
+#include "harness/history/record.hpp"
 
 #include <cstdint>
 #include <vector>

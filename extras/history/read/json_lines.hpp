@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/history_export/record.hpp"
+#include "harness/history/record.hpp"
 
 #include <array>
 #include <cstddef>

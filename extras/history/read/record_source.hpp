@@ -6,7 +6,7 @@
 #include "extras/history/read/jepsen_order.hpp"
 #include "extras/history/read/json_lines.hpp"
 #include "extras/history/read/map_splitter.hpp"
-#include "harness/history_export/record.hpp"
+#include "harness/history/record.hpp"
 #include "support/input/line_source.hpp"
 #include "support/input/log_lines.hpp"
 

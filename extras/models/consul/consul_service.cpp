@@ -3,7 +3,7 @@
 #include "extras/models/kv/key_client.hpp"
 #include "extras/models/kv/library.hpp"
 #include "extras/models/kv/lock_services.hpp"
-#include "scenarios/format/known_systems.hpp"
+#include "scenarios/plan/known_systems.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
 namespace lockstep::models {

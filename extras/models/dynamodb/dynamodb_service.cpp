@@ -4,7 +4,7 @@
 #include "extras/models/kv/library.hpp"
 #include "extras/models/kv/lock_services.hpp"
 #include "extras/models/kv/watched_lease.hpp"
-#include "scenarios/format/known_systems.hpp"
+#include "scenarios/plan/known_systems.hpp"
 #include "scenarios/world/guest_client.hpp"
 
 #include <algorithm>

@@ -8,7 +8,7 @@
 #include "extras/models/kv/library.hpp"
 #include "extras/models/kv/lock_services.hpp"
 #include "extras/models/kv/queue_client.hpp"
-#include "scenarios/format/known_systems.hpp"
+#include "scenarios/plan/known_systems.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
 #include <algorithm>

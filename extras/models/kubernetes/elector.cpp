@@ -1,6 +1,6 @@
 #include "extras/models/kubernetes/elector.hpp"
 
-#include "scenarios/format/known_systems.hpp"
+#include "scenarios/plan/known_systems.hpp"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include "extras/models/kv/lock_services.hpp"
 #include "extras/models/kv/queue_client.hpp"
 #include "extras/models/zookeeper/connection.hpp"
-#include "scenarios/format/known_systems.hpp"
+#include "scenarios/plan/known_systems.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
 #include <array>

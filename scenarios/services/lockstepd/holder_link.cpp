@@ -1,7 +1,7 @@
 #include "scenarios/services/lockstepd/holder_link.hpp"
 
 #include "core/holder/schedule.hpp"
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 
 #include <algorithm>
 #include <array>

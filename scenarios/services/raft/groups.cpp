@@ -3,7 +3,7 @@
 #include "core/base/hash.hpp"
 #include "core/server/server.hpp"
 #include "core/wire/shards.hpp"
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 
 namespace lockstep::services {
 

@@ -3,7 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
 #include "properties/audit/table_audit.hpp"
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 #include "scenarios/services/raft/groups.hpp"
 #include "scenarios/services/raft/raft_client.hpp"
 #include "scenarios/services/raft/raft_host.hpp"

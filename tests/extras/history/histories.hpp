@@ -3,7 +3,7 @@
 #include "extras/history/judge_file.hpp"
 #include "extras/history/report.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/history_export/writer.hpp"
+#include "harness/history/writer.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "tests/support/catch.hpp"

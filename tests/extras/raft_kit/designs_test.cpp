@@ -1,5 +1,5 @@
 // Whole Rafts in the kit's scenarios.
-#include "harness/bound_rafts.hpp"
+#include "harness/services/bound_rafts.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "tests/extras/raft_kit/puppet.hpp"
 #include "tests/extras/raft_kit/replica_binding.hpp"

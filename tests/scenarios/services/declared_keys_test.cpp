@@ -3,7 +3,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"

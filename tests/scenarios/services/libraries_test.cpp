@@ -1,6 +1,6 @@
 // The models have the faults of the real client libraries.
-#include "harness/built_in.hpp"
-#include "scenarios/format/known_systems.hpp"
+#include "harness/services/built_in.hpp"
+#include "scenarios/plan/known_systems.hpp"
 #include "tests/scenarios/services/model_runs.hpp"
 
 namespace lockstep::test::models {

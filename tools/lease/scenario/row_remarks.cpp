@@ -1,7 +1,7 @@
 #include "tools/lease/scenario/row_remarks.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"

@@ -1,10 +1,10 @@
 #include "tools/lease/scenario/scenario_sweep.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/control_run.hpp"
-#include "harness/effects.hpp"
+#include "harness/engine/control_run.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/report/batch.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"

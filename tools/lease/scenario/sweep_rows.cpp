@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "scenarios/format/pinned_check.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"

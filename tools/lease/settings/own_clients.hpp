@@ -1,6 +1,6 @@
 #pragma once
 
-#include "scenarios/format/known_systems.hpp"
+#include "scenarios/plan/known_systems.hpp"
 #include "tools/lease/settings/setting.hpp"
 
 #include <string>

@@ -1,7 +1,7 @@
 // The program with which script/run shows the three uses. It has only their commands and the
 // service `raft`. For anything else, it lets script/run build the whole program, which takes its
 // place.
-#include "harness/built_in.hpp"
+#include "harness/services/built_in.hpp"
 #include "scenarios/format/fault_file.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/program/uses.hpp"

@@ -1,7 +1,7 @@
 #include "tools/program/services/all_services.hpp"
 
 #include "extras/models/models.hpp"
-#include "harness/built_in.hpp"
+#include "harness/services/built_in.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "tools/adversary/adversary_engine.hpp"
 

@@ -1,7 +1,7 @@
 #include "tools/repro/command/contrast_figures.hpp"
 
 #include "core/base/assert.hpp"
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/services.hpp"
 #include "sim/envelope.hpp"
 #include "support/text/text.hpp"

@@ -5,7 +5,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "harness/verdict/tally.hpp"
 #include "scenarios/format/fault_file.hpp"
 #include "support/text/paths.hpp"

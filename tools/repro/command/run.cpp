@@ -2,8 +2,8 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/debugger.hpp"
 #include "harness/demands/warnings.hpp"
+#include "harness/engine/debugger.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/failing_control.hpp"
@@ -11,7 +11,7 @@
 #include "harness/explore/settle.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/explore/supervisor.hpp"
-#include "harness/history_export/writer.hpp"
+#include "harness/history/writer.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 #include "tools/repro/explain/explanation.hpp"
 
 #include <vector>

@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
 #include "harness/services.hpp"
-#include "scenarios/format/run_length.hpp"
+#include "scenarios/plan/run_length.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/explain/blocked_lock.hpp"
 

@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "tools/repro/explain/blocked_lock.hpp"
 
 #include <algorithm>

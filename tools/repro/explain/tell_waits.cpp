@@ -2,10 +2,10 @@
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "properties/progress/work_gaps.hpp"
-#include "scenarios/format/known_systems.hpp"
 #include "scenarios/format/scenario_values.hpp"
+#include "scenarios/plan/known_systems.hpp"
 #include "tools/repro/explain/blocked_lock.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 // Explains how a holder lost its lock without noticing, for services that report few events.
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 #include "core/base/joined.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "tools/repro/nearby_timing.hpp"

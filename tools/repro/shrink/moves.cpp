@@ -1,5 +1,5 @@
 // Shrinks a run of the adversary.
-#include "scenarios/format/moves.hpp"
+#include "scenarios/plan/moves.hpp"
 
 #include "core/base/prng.hpp"
 #include "harness/services.hpp"

@@ -1,10 +1,10 @@
 #include "tools/testing/explore/application.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
-#include "harness/own_worker.hpp"
-#include "harness/worker_run.hpp"
+#include "harness/result/effects.hpp"
+#include "harness/workers/own_worker.hpp"
+#include "harness/workers/worker_run.hpp"
 #include "properties/facts/excuses.hpp"
 #include "properties/facts/ledger.hpp"
 #include "properties/facts/named_promises.hpp"

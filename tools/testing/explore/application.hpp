@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/own_worker.hpp"
+#include "harness/workers/own_worker.hpp"
 #include "tools/testing/common/run.hpp"
 #include "tools/testing/explore/known_plan.hpp"
 #include "tools/testing/explore/leaders.hpp"

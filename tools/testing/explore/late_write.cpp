@@ -1,7 +1,7 @@
 #include "tools/testing/explore/late_write.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 #include "support/text/text.hpp"
 #include "tools/testing/common/search.hpp"
 

@@ -4,7 +4,7 @@
 #include "extras/real/live/command/live_common.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
-#include "harness/history_export/writer.hpp"
+#include "harness/history/writer.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/scenario_fields.hpp"

@@ -1,10 +1,10 @@
 // Which settings of a scenario make sense with a user's worker.
-#include "harness/worker_scenario.hpp"
+#include "harness/workers/worker_scenario.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "harness/workers/own_worker.hpp"
 #include "scenarios/format/operations.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 

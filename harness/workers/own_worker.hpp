@@ -1,7 +1,7 @@
 #pragma once
 
 #include "harness/catalogue.hpp"
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/workloads/workload.hpp"
 

@@ -1,4 +1,4 @@
-#include "harness/effects.hpp"
+#include "harness/result/effects.hpp"
 
 namespace lockstep::harness {
 

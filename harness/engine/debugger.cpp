@@ -1,4 +1,4 @@
-#include "harness/debugger.hpp"
+#include "harness/engine/debugger.hpp"
 
 #include "core/base/format.hpp"
 #include "scenarios/format/scenario_values.hpp"

@@ -1,7 +1,7 @@
-#include "harness/worker_run.hpp"
+#include "harness/workers/worker_run.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/worker_faults.hpp"
+#include "harness/workers/worker_faults.hpp"
 
 #include <string>
 #include <vector>

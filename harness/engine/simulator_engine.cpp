@@ -1,14 +1,14 @@
-#include "harness/simulator.hpp"
+#include "harness/engine/simulator_engine.hpp"
 
 #include "harness/checks/run_excuses.hpp"
 #include "harness/checks/work_checks.hpp"
-#include "harness/effects.hpp"
 #include "harness/meters/downtime_meter.hpp"
 #include "harness/meters/effect_meter.hpp"
 #include "harness/meters/exercise_meter.hpp"
 #include "harness/meters/figure_meter.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/meters/wait_meter.hpp"
+#include "harness/result/effects.hpp"
 #include "harness/services.hpp"
 #include "harness/simulation.hpp"
 

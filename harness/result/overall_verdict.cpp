@@ -1,4 +1,4 @@
-#include "harness/verdict.hpp"
+#include "harness/result/overall_verdict.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "harness/control_run.hpp"
+#include "harness/engine/control_run.hpp"
 
 #include "harness/judge.hpp"
 #include "harness/meters/break_meter.hpp"

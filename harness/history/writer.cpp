@@ -1,7 +1,7 @@
-#include "harness/history_export/writer.hpp"
+#include "harness/history/writer.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/history_export/record.hpp"
+#include "harness/history/record.hpp"
 #include "harness/services.hpp"
 #include "support/text/json_writer.hpp"
 

@@ -1,9 +1,9 @@
-#include "scenarios/format/run_length.hpp"
+#include "scenarios/plan/run_length.hpp"
 
 #include "core/base/format.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
-#include "scenarios/format/strikes.hpp"
+#include "scenarios/plan/strikes.hpp"
 
 #include <algorithm>
 #include <cstddef>

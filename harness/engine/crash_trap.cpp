@@ -1,4 +1,4 @@
-#include "harness/crash_trap.hpp"
+#include "harness/engine/crash_trap.hpp"
 
 #include <cerrno>
 #include <cinttypes>

@@ -1,4 +1,4 @@
-#include "harness/worker_faults.hpp"
+#include "harness/workers/worker_faults.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/prng.hpp"

@@ -1,7 +1,7 @@
-#include "harness/mixed_variants.hpp"
+#include "harness/services/mixed_variants.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 #include "scenarios/format/choices.hpp"
 
 #include <vector>

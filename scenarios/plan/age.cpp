@@ -1,4 +1,4 @@
-#include "scenarios/format/age.hpp"
+#include "scenarios/plan/age.hpp"
 
 #include "core/base/prng.hpp"
 #include "core/raft/types.hpp"

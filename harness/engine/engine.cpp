@@ -1,4 +1,4 @@
-#include "harness/engine.hpp"
+#include "harness/engine/engine.hpp"
 
 #include "core/base/format.hpp"
 #include "harness/services.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/format.hpp"
-#include "harness/outcome.hpp"
+#include "harness/result/outcome.hpp"
 #include "scenarios/world/recorder.hpp"
 #include "sim/process.hpp"
 

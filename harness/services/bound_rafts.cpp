@@ -1,4 +1,4 @@
-#include "harness/bound_rafts.hpp"
+#include "harness/services/bound_rafts.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "scenarios/format/moves.hpp"
+#include "scenarios/plan/moves.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"

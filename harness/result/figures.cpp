@@ -1,4 +1,4 @@
-#include "harness/figures.hpp"
+#include "harness/result/figures.hpp"
 
 #include <algorithm>
 #include <numeric>

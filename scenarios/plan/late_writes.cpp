@@ -1,4 +1,4 @@
-#include "scenarios/format/late_writes.hpp"
+#include "scenarios/plan/late_writes.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/engine.hpp"
+#include "harness/engine/engine.hpp"
 
 #include <memory>
 

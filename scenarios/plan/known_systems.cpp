@@ -1,4 +1,4 @@
-#include "scenarios/format/known_systems.hpp"
+#include "scenarios/plan/known_systems.hpp"
 
 #include <algorithm>
 #include <array>

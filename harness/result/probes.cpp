@@ -1,4 +1,4 @@
-#include "harness/probes.hpp"
+#include "harness/result/probes.hpp"
 
 #include "core/base/probe.hpp"
 

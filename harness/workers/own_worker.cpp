@@ -1,7 +1,7 @@
-#include "harness/own_worker.hpp"
+#include "harness/workers/own_worker.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "harness/services/built_in.hpp"
 
 #include <algorithm>
 

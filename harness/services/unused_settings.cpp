@@ -1,4 +1,4 @@
-#include "harness/unused_settings.hpp"
+#include "harness/services/unused_settings.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/events/event.hpp"
-#include "harness/demand.hpp"
-#include "harness/figures.hpp"
+#include "harness/result/demand.hpp"
+#include "harness/result/figures.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/format/scenario.hpp"
 #include "scenarios/world/note.hpp"
@@ -179,7 +179,7 @@ struct RunTraits {
     bool one_worker_each = true;  ///< the points of a client are those of a single worker
 };
 
-enum class Effect : std::uint8_t;  // harness/effects.hpp
+enum class Effect : std::uint8_t;  // harness/result/effects.hpp
 
 /// What the faults did to the locks, counted from the events of one run or of several.
 struct Effects {
