@@ -527,7 +527,7 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 }
 
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
-    if (const BoundRaft* bound = bound_raft(service.name)) return bound->judges(id);
+    if (const BoundRaft* bound = bound_raft(service.name)) return bound->checks(id);
     return service.rules->has_evidence(service.face, id);
 }
 

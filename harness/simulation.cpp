@@ -533,7 +533,7 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
     outcome.messages = world_.network().sent();
     clock_.report(outcome);
     if (clock_.is_overloaded()) outcome.end_detail += about_overload(settings_);
-    const auto* judge = dynamic_cast<const JudgingService*>(service_.get());
+    const auto* judge = dynamic_cast<const SelfCheckingService*>(service_.get());
     add_excuses(may_have_tied);
     if (unsettled_) {
         const std::string missed = fmt::format(
@@ -578,9 +578,9 @@ void Simulation::add_excuses(bool may_have_tied) const {
     if (node_properties_) node_properties_->close();
     for (const properties::Excuse& excuse : excuses_of(settings_, may_have_tied))
         // The application judges some properties that do not apply to its service.
-        if (!application_ || !excuse.only || !application_->has_judged(*excuse.only))
+        if (!application_ || !excuse.only || !application_->has_checked(*excuse.only))
             ledger().excuse(excuse);
-    if (const auto* judge = dynamic_cast<const JudgingService*>(service_.get()))
+    if (const auto* judge = dynamic_cast<const SelfCheckingService*>(service_.get()))
         judge->add_excuses(ledger());
 }
 

@@ -143,7 +143,7 @@ constexpr Dial pause_dial{"fault[1].for", "a pause"};
 constexpr Dial outage_dial{"fault[1].for", "an outage"};
 
 /// To add a column, add a scenario to scenarios/troubles and a line here.
-constexpr auto all_troubles = std::to_array<Trouble>({
+constexpr auto all_faults = std::to_array<Trouble>({
     {"no-faults", fit_calm},
     {"paused-holder", fit_pause, pause_dial},
     {"paused-worker", fit_pause, pause_dial},
@@ -165,11 +165,11 @@ constexpr auto all_troubles = std::to_array<Trouble>({
 }  // namespace
 
 std::span<const Trouble> troubles() {
-    return all_troubles;
+    return all_faults;
 }
 
 const Trouble* find_trouble(std::string_view scenario) {
-    for (const Trouble& trouble : all_troubles)
+    for (const Trouble& trouble : all_faults)
         if (trouble.scenario == scenario) return &trouble;
     return nullptr;
 }

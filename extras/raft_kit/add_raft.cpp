@@ -50,7 +50,7 @@ world::ServiceFace face_of(const Binding& binding) {
 std::vector<properties::PropertyId> judged_for(const std::string& name, const Library& library) {
     std::vector<properties::PropertyId> judged;
     for (const properties::PropertyId id : properties::all_properties())
-        if (is_judged_in(properties::JudgedIn::Kit, id)) judged.push_back(id);
+        if (is_checked_in(properties::CheckedIn::Kit, id)) judged.push_back(id);
     if (!library.pre_vote) std::erase(judged, properties::PropertyId::Avail2);
     for (const std::string& code : library.not_promised) {
         const auto id = properties::property_of(code);

@@ -11,7 +11,7 @@ namespace lockstep::raft_kit {
 /// A lock service on a bound library. Clients, roles and groups are those of the service `raft`.
 class KitService final : public world::Service,
                          public services::Deployment,
-                         public harness::JudgingService {
+                         public harness::SelfCheckingService {
 public:
     KitService(const Binding& binding, const scenario::Resolved& settings,
                world::Recorder& recorder);

@@ -19,8 +19,8 @@ properties::PageTerms terms_of(properties::AtNode source) {
     properties::PageTerms terms;
     for (const properties::PropertyId id : properties::all_properties()) {
         const properties::AtNode at_node = properties::traits_of(id).at_node;
-        const bool judges = at_node == source || at_node == properties::AtNode::ServersAndCallers;
-        (judges ? terms.takes_over : terms.leaves_out).add(id);
+        const bool checks = at_node == source || at_node == properties::AtNode::ServersAndCallers;
+        (checks ? terms.takes_over : terms.leaves_out).add(id);
     }
     return terms;
 }

@@ -20,7 +20,7 @@ std::optional<ExcuseId> why_not_judged(const scenario::Resolved& settings,
                                        const ServiceEntry& service, PropertyId id) {
     if (id == PropertyId::Lock3 && service.face.locks_by_connection) return ExcuseId::NoLease;
     if (!has_evidence(service, id)) return ExcuseId::NotReported;
-    if (!settings.workload.worker.empty() && !is_judged_in(properties::JudgedIn::Worker, id))
+    if (!settings.workload.worker.empty() && !is_checked_in(properties::CheckedIn::Worker, id))
         return ExcuseId::OwnWorker;
     return service.rules->why_not_judged(settings, id);
 }

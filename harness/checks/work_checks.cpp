@@ -150,7 +150,7 @@ properties::WorkGaps make_work_gaps(const scenario::Resolved& settings) {
             workers_of(settings)};
 }
 
-void judge_work_gaps(const properties::WorkGaps& gaps, const scenario::Resolved& settings,
+void check_work_gaps(const properties::WorkGaps& gaps, const scenario::Resolved& settings,
                      properties::Ledger& ledger, Outcome& outcome) {
     if (!gaps.applies()) return;
     Effects& effects = outcome.effects;

@@ -19,7 +19,7 @@ properties::StallCheck make_stall_check(const scenario::Resolved& settings);
 properties::WorkGaps make_work_gaps(const scenario::Resolved& settings);
 /// Adds the violation of workload.work_within, or else the reason why the run could not have shown
 /// one. The outcome must have its effects already.
-void judge_work_gaps(const properties::WorkGaps& gaps, const scenario::Resolved& settings,
+void check_work_gaps(const properties::WorkGaps& gaps, const scenario::Resolved& settings,
                      properties::Ledger& ledger, Outcome& outcome);
 
 class SurvivalObserver final : public world::Observer {

@@ -122,7 +122,9 @@ constexpr std::array<DemandRow, demand_kinds> demand_rows{{
          return expects_standstill(s.stated) ? Yield() : Yield{{.share = {(million / 2) + 1}}};
      },
      [](const Demand&, OfRuns t) { return t.runs() - t.exercise().no_grant; },
-     [](const Demand&, OfRuns t) { return progress_doubt(t.exercise(), t.demands()); }},
+     [](const Demand&, OfRuns t) {
+         return why_progress_is_inconclusive(t.exercise(), t.demands());
+     }},
     {DemandKind::Work, "work", Origin::Lockstep,
      [](FromScenario s) {
          return one_if(!expects_standstill(s.stated) && !s.requires_mark(Mark::NoWorkDone));
@@ -211,7 +213,7 @@ constexpr std::array<DemandRow, demand_kinds> demand_rows{{
          return t.shown().contains(d.subject) ? t.shown().at(d.subject) : 0;
      },
      [](const Demand& d, OfRuns) { return d.advice; }},
-    {DemandKind::Unjudged, "unjudged", Origin::User, [](FromScenario) { return Yield(); },
+    {DemandKind::Unchecked, "unjudged", Origin::User, [](FromScenario) { return Yield(); },
      [](const Demand&, OfRuns) { return std::uint64_t{0}; },
      [](const Demand& d, OfRuns) { return d.advice; }, [](const Demand&, OfRuns) { return true; }},
 }};

@@ -33,14 +33,14 @@ std::string_view how_to_keep(sim::Assumption assumption) {
 }
 
 /// A service without tokens can still show that it keeps its other promises.
-bool has_judged_a_promise(const Tally& tally, const BreakTally& broken) {
+bool has_checked_a_promise(const Tally& tally, const BreakTally& broken) {
     using enum properties::PromiseId;
-    const auto was_judged = [&](properties::PromiseId id) {
+    const auto was_checked = [&](properties::PromiseId id) {
         return tally.promise(id)[PromiseResult::Held] + tally.promise(id)[PromiseResult::Broken] >
                0;
     };
-    if (was_judged(ExclusionUnderFencing) || was_judged(NoLostGrant)) return true;
-    return broken.with_both_unjudged == 0 && std::ranges::any_of(counted_promises, was_judged);
+    if (was_checked(ExclusionUnderFencing) || was_checked(NoLostGrant)) return true;
+    return broken.with_both_unjudged == 0 && std::ranges::any_of(counted_promises, was_checked);
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ std::string lack_of_assumptions(const Demand& /*demand*/, const Tally& tally) {
                 text::grouped(broken.with_excused_promise), text::counted(tally.runs(), "run"),
                 broken.first_seed);
         else if (broken.with_one_unjudged > 0 && !has_own_goal &&
-                 !has_judged_a_promise(tally, broken))
+                 !has_checked_a_promise(tally, broken))
             harm = "no run could check mutual exclusion under fencing or lost grants";
         else
             continue;
@@ -113,15 +113,15 @@ std::string lack_of_exercise(const Demand& demand, const Tally& /*tally*/) {
         demand.subject.substr(0, demand.subject.find(' ')));
 }
 
-std::string lack_of_share(const Demand& demand, std::uint64_t judged, std::uint64_t runs) {
-    if (runs < runs_for_a_share && judged > 0)
+std::string lack_of_share(const Demand& demand, std::uint64_t checked, std::uint64_t runs) {
+    if (runs < runs_for_a_share && checked > 0)
         return fmt::format("the share in properties.{} needs {} runs, but there are only {}",
                            demand.subject, runs_for_a_share, runs);
     const std::int64_t share = demand.share.value;
     return fmt::format(
         "{0} was exercised in only {1} of {2} runs; expected at least {3}. Change the faults, or "
         "lower properties.{0}",
-        demand.subject, judged, runs,
+        demand.subject, checked, runs,
         share > 0 ? fmt::format("{}.{:02}%", share / 10'000, share % 10'000 / 100) : "one");
 }
 

@@ -14,7 +14,7 @@ std::string lack_of_operations(const Demand& demand, const Tally& tally);
 std::string lack_of_mark(const Demand& demand, const Tally& tally);
 std::string lack_of_violation(const Demand& demand, const Tally& tally);
 std::string lack_of_exercise(const Demand& demand, const Tally& tally);
-std::string lack_of_share(const Demand& demand, std::uint64_t judged, std::uint64_t runs);
+std::string lack_of_share(const Demand& demand, std::uint64_t checked, std::uint64_t runs);
 std::string lack_of_survival(const Demand& demand, const Tally& tally);
 std::string lack_of_waits(const Demand& demand, const Tally& tally);
 std::string lack_of_gaps(const Demand& demand, const Tally& tally);

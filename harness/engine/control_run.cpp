@@ -85,8 +85,8 @@ std::optional<ControlRun> failing_control_of(const scenario::Scenario& scenario,
     return control;
 }
 
-Outcome judged_run(const scenario::Scenario& scenario, std::uint64_t seed,
-                   const RunOptions& options) {
+Outcome checked_run(const scenario::Scenario& scenario, std::uint64_t seed,
+                    const RunOptions& options) {
     Outcome outcome = run(scenario, seed, options);
     auto control = failing_control_of(scenario, outcome, [&](const scenario::Scenario& other) {
         return run(other, seed, {.is_known_difference = options.is_known_difference});

@@ -39,7 +39,7 @@ std::optional<ControlRun> failing_control_of(const scenario::Scenario& scenario,
 
 /// Runs a seed for a verdict. Returns its own outcome, or that of its failing control with the
 /// failures of both. Only the seed's own run gets `options`.
-Outcome judged_run(const scenario::Scenario& scenario, std::uint64_t seed,
-                   const RunOptions& options = {});
+Outcome checked_run(const scenario::Scenario& scenario, std::uint64_t seed,
+                    const RunOptions& options = {});
 
 }  // namespace lockstep::harness

@@ -100,7 +100,7 @@ void Simulator::finish(Outcome& outcome) {
         if (!meter_.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
         survival_->report(ledger, outcome);
         waits_.report(ledger, outcome);
-        judge_work_gaps(figures_->work_gaps(), settings_, ledger, outcome);
+        check_work_gaps(figures_->work_gaps(), settings_, ledger, outcome);
     }
     if (outcome.exercise.no_grant)
         if (const auto obstacle = obstacle_of(settings_, may_have_tied))

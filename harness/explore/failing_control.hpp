@@ -10,8 +10,8 @@
 
 namespace lockstep::harness {
 
-/// Returns the control that judged_run() takes in place of the seed's own run, unless only that run
-/// violates `failed`. Whoever explains or shrinks this failure must use its scenario. All runs
+/// Returns the control that checked_run() takes in place of the seed's own run, unless only that
+/// run violates `failed`. Whoever explains or shrinks this failure must use its scenario. All runs
 /// happen in child processes.
 std::optional<ControlRun> control_with(std::optional<properties::PropertyId> failed,
                                        const scenario::Scenario& scenario, std::uint64_t seed);

@@ -63,7 +63,7 @@ public:
                 first_further_seed + tally_.further_runs(), std::min(size, seeds_left()),
                 [&](std::uint64_t seed) {
                     return JobResult<bool>{
-                        true, further_.run ? further_.run(seed) : judged_run(scenario(), seed)};
+                        true, further_.run ? further_.run(seed) : checked_run(scenario(), seed)};
                 },
                 [&](const JobResult<bool>& result) {
                     tally_.add_further(result.run);
@@ -92,7 +92,7 @@ private:
     }
 
     bool is_demanded(const FaultTrial& trial) const {
-        return further_.judges &&
+        return further_.checks &&
                std::ranges::any_of(tally_.demands().list, [&](const Demand& one) {
                    return one.kind == DemandKind::FaultEffect && one.fault == trial.listed;
                });
@@ -284,7 +284,7 @@ std::span<const SettledDemand> Settled::demands(std::size_t subject) const {
     return scenarios_[subject].demands;
 }
 
-std::vector<std::string> Settled::doubts(std::size_t subject) const {
+std::vector<std::string> Settled::inconclusive_reasons(std::size_t subject) const {
     std::vector<std::string> texts;
     for (const SettledDemand& one : demands(subject))
         if (one.state == DemandState::Unmet && !std::ranges::contains(texts, one.lack))
@@ -303,7 +303,7 @@ void Settled::add_to(OverallVerdict& verdict) const {
     std::vector<std::string> open;
     for (std::size_t i = 0; i < scenarios_.size(); ++i) {
         const OfScenario& one = scenarios_[i];
-        const std::vector<std::string> unmet = doubts(i);
+        const std::vector<std::string> unmet = inconclusive_reasons(i);
         for (const std::string& text : unmet)
             verdict.add(Status::Inconclusive, one.name + ": " + text);
         if (const auto names = open_demands(one); unmet.empty() && one.has_runs && !names.empty())

@@ -21,12 +21,12 @@ struct FurtherRuns {
     std::optional<std::chrono::steady_clock::time_point> deadline = {};
     /// Otherwise runs are only repeated, to see the effects of their faults.
     bool adds_seeds = true;
-    bool judges = true;  ///< otherwise a fault gets only the few trials that a warning is worth
+    bool checks = true;  ///< otherwise a fault gets only the few trials that a warning is worth
     bool warns = true;   ///< otherwise faults without a demand get none
     std::string obstacle = {};  ///< unless it is empty, no run is made, and demands stay open
     /// True once a failure has decided the verdict.
     std::function<bool()> has_failed = {};
-    std::function<Outcome(std::uint64_t seed)> run = {};  ///< in place of judged_run()
+    std::function<Outcome(std::uint64_t seed)> run = {};  ///< in place of checked_run()
     std::function<void(std::size_t subject, const Outcome&)> on_run = {};  ///< of a further seed
     /// If the tally's runs had other settings than the scenario, this returns the scenario of such
     /// a run (see try_without()). Further seeds are then counted apart, and only for the demands.
@@ -51,7 +51,7 @@ public:
     const std::string& name(std::size_t subject) const { return scenarios_.at(subject).name; }
     std::span<const SettledDemand> demands(std::size_t subject) const;
     /// The texts of the unmet demands.
-    std::vector<std::string> doubts(std::size_t subject) const;
+    std::vector<std::string> inconclusive_reasons(std::size_t subject) const;
     /// Names the open demands, and those that were left out.
     std::vector<std::string> not_checked(std::size_t subject) const;
 

@@ -278,7 +278,7 @@ void migrate_to_tenth(RunResult& result) {
     for (const MarkCount& mark : result.marks)
         if (mark.mark.starts_with(unjudged))
             result.raised.push_back(
-                {DemandKind::Unjudged, mark.mark,
+                {DemandKind::Unchecked, mark.mark,
                  "mutual exclusion is inconclusive: " + mark.mark.substr(unjudged.size())});
 }
 

@@ -17,7 +17,7 @@ void WaitMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent&
     if (std::holds_alternative<sim::FaultStarted>(event))
         first_fault_ = std::min(first_fault_, stamp.at);
     if (std::holds_alternative<sim::ProcessStopped>(event)) {
-        asked_.erase_if([&](const auto& wait) {
+        requested_.erase_if([&](const auto& wait) {
             if (wait.first.first == stamp.process) measure(wait.second, stamp.at);
             return wait.first.first == stamp.process;
         });
@@ -35,18 +35,18 @@ void WaitMeter::on_testimony(const world::Stamp& stamp, const properties::Testim
     if (wait == nullptr || !is_worker(stamp.process)) return;
     longest_timeout_ = std::max(longest_timeout_, wait->limit);
     const std::pair waiter(stamp.process, wait->waiter);
-    if (const sim::SimTime* asked = asked_.find(waiter))
-        measure(*asked, stamp.at);
+    if (const sim::SimTime* requested = requested_.find(waiter))
+        measure(*requested, stamp.at);
     else
-        asked_[waiter] = stamp.at;
+        requested_[waiter] = stamp.at;
     if (wait->phase == properties::Waiting::Phase::Ends ||
         wait->phase == properties::Waiting::Phase::Rests)
-        asked_.erase(waiter);
+        requested_.erase(waiter);
 }
 
-void WaitMeter::measure(sim::SimTime asked, sim::SimTime now) {
+void WaitMeter::measure(sim::SimTime requested, sim::SimTime now) {
     if (first_fault_ < now)
-        longest_wait_ = std::max(longest_wait_, now - std::max(asked, first_fault_));
+        longest_wait_ = std::max(longest_wait_, now - std::max(requested, first_fault_));
 }
 
 void WaitMeter::report(const properties::Ledger& ledger, Outcome& outcome) const {

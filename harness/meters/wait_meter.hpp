@@ -32,13 +32,13 @@ private:
         return client.value <= settings_.servers.size() + settings_.clients.size();
     }
     void on_wait(const properties::Stamp& stamp, const RunState::Wait& wait) override;
-    void measure(sim::SimTime asked, sim::SimTime now);
+    void measure(sim::SimTime requested, sim::SimTime now);
 
     const scenario::Resolved& settings_;
     const Duration limit_;
     Duration longest_timeout_;
     /// When each waiter of a process asked. These include waits for a session.
-    FlatMap<std::pair<sim::ProcessId, std::uint32_t>, sim::SimTime> asked_;
+    FlatMap<std::pair<sim::ProcessId, std::uint32_t>, sim::SimTime> requested_;
     sim::SimTime first_fault_ = sim::SimTime::never();
     Duration longest_wait_;  ///< since the first fault
     bool cut_short_ = false;

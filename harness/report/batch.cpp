@@ -342,8 +342,8 @@ std::vector<std::string> author_warnings(std::span<const scenario::Scenario> sce
 
 std::vector<std::string> doubts_of(const SettledBatch& batch, std::size_t subject) {
     std::vector<std::string> all =
-        doubts_of_runs(batch.tallies[subject]).texts(Status::Inconclusive);
-    if (!batch.shard) all.append_range(batch.settled.doubts(subject));
+        why_runs_are_inconclusive(batch.tallies[subject]).texts(Status::Inconclusive);
+    if (!batch.shard) all.append_range(batch.settled.inconclusive_reasons(subject));
     return all;
 }
 
@@ -485,7 +485,7 @@ OverallVerdict verdict_of(const SettledBatch& batch) {
     if (totals(batch).runs == 0) verdict.add(Status::Undecided, "no run has finished");
     for (const Tally& tally : batch.tallies) {
         verdict.merge(failures_of(tally), tally.scenario() + ": ");
-        verdict.merge(doubts_of_runs(tally), tally.scenario() + ": ");
+        verdict.merge(why_runs_are_inconclusive(tally), tally.scenario() + ": ");
     }
     if (!batch.shard) batch.settled.add_to(verdict);
     return verdict;

@@ -347,9 +347,9 @@ std::string outcome_json(const Outcome& outcome, const Demands& demands, const R
               {"digest", hex(outcome.digest)},
               {"end", end_name(outcome.end)},
               {"end_detail", outcome.end_detail},
-              {"as_expected", judgement.as_expected() &&
-                                  judgement.as_intended.size() == demands.violated.size() &&
-                                  doubts_of_one_run(tally).empty() && tally.doubtful().empty()},
+              {"as_expected",
+               judgement.as_expected() && judgement.as_intended.size() == demands.violated.size() &&
+                   why_run_is_inconclusive(tally).empty() && tally.doubtful().empty()},
               {"expects_violated", mapped(demands.violated, properties::code_of)},
               {"steps", outcome.steps},
               {"events", outcome.events},

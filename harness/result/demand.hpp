@@ -27,10 +27,10 @@ enum class DemandKind : std::uint8_t {
     Survival,
     WaitLimit,
     WorkLimit,
-    Evidence,  ///< some run of a user's worker must show the subject
-    Unjudged,  ///< a run of a user's worker has made a request that no checker can judge
+    Evidence,   ///< some run of a user's worker must show the subject
+    Unchecked,  ///< a run of a user's worker has made a request that no checker can judge
 };
-inline constexpr std::size_t demand_kinds = static_cast<std::size_t>(DemandKind::Unjudged) + 1;
+inline constexpr std::size_t demand_kinds = static_cast<std::size_t>(DemandKind::Unchecked) + 1;
 
 /// Something that must happen in a scenario's runs before they can pass.
 struct Demand {

@@ -14,8 +14,8 @@ std::vector<BoundRaft>& bound_rafts() {
 
 }  // namespace
 
-bool BoundRaft::judges(properties::PropertyId id) const {
-    return std::ranges::contains(judged, id);
+bool BoundRaft::checks(properties::PropertyId id) const {
+    return std::ranges::contains(checked, id);
 }
 
 void BoundRaft::fit(scenario::Resolved& settings) const {

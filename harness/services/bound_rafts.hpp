@@ -15,17 +15,17 @@ namespace lockstep::harness {
 /// What the harness must know about a service on somebody else's Raft. raft_kit/ adds these.
 struct BoundRaft {
     std::string service;
-    std::vector<properties::PropertyId> judged;
+    std::vector<properties::PropertyId> checked;
     std::vector<CatalogueFile> scenarios;  ///< in place of the catalogue
     bool transfers = false;
     std::function<std::optional<scenario::Objection>(const scenario::Scenario&)> check;
 
-    bool judges(properties::PropertyId id) const;
+    bool checks(properties::PropertyId id) const;
     /// Removes the drawn operations that the library cannot carry out.
     void fit(scenario::Resolved& settings) const;
 };
 
-/// In Outcome::end_detail, the result of JudgingService::tell_standstill follows these words.
+/// In Outcome::end_detail, the result of SelfCheckingService::tell_standstill follows these words.
 inline constexpr std::string_view before_standstill = "; at the end: ";
 
 void add_bound_raft(BoundRaft raft);
@@ -35,9 +35,9 @@ const BoundRaft* bound_raft(std::string_view service);
 const CatalogueFile* bound_scenario(std::string_view name);
 
 /// A service that checks some properties by itself.
-class JudgingService {
+class SelfCheckingService {
 public:
-    virtual ~JudgingService() = default;
+    virtual ~SelfCheckingService() = default;
     /// Adds the excuses that only this service knows. Call it at the end of the run.
     virtual void add_excuses(properties::Ledger& ledger) const = 0;
     /// The operator could not finish. Notes the state of each server, and returns a few words for

@@ -104,7 +104,7 @@ void ExerciseTally::add(const Outcome& outcome) {
     }
 }
 
-std::string progress_doubt(const ExerciseTally& tally, const Demands& demands) {
+std::string why_progress_is_inconclusive(const ExerciseTally& tally, const Demands& demands) {
     if (tally.no_grant == 0 || tally.no_grant * 2 < tally.runs || expects_standstill(demands))
         return "";
     return no_grant_text(tally) +
@@ -175,7 +175,7 @@ std::string weakness_text(const ExerciseTally& tally) {
 }
 
 std::string exercise_warning(const ExerciseTally& tally, const Demands& demands, bool violated) {
-    if (!progress_doubt(tally, demands).empty()) return "";
+    if (!why_progress_is_inconclusive(tally, demands).empty()) return "";
     std::vector<std::string> parts;
     if (!expects_standstill(demands)) {
         // Random faults leave a few runs without a grant, so warn only from a tenth of the runs on.

@@ -10,7 +10,7 @@ namespace lockstep::harness {
 
 /// Returns why the runs are inconclusive: in half of them or more, no worker got a lock. Returns ""
 /// otherwise, or if the scenario expects a violation of liveness.
-std::string progress_doubt(const ExerciseTally& tally, const Demands& demands);
+std::string why_progress_is_inconclusive(const ExerciseTally& tally, const Demands& demands);
 
 /// Says why no run could have failed, and what to change. Returns "" if any run could.
 std::string weakness_text(const ExerciseTally& tally);

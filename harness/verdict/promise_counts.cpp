@@ -18,7 +18,7 @@ bool is_left_out(properties::PromiseId id, const Effects& effects) {
 PromiseResult commonest_reason(const PromiseCounts& counts) {
     using enum PromiseResult;
     return std::ranges::max(
-        {NotExercised, Excused, LeftOut, NoFencing, NoRival, WouldBeExcused, Spoilt, Unjudged}, {},
+        {NotExercised, Excused, LeftOut, NoFencing, NoRival, WouldBeExcused, Spoilt, Unchecked}, {},
         [&](PromiseResult result) { return counts[result]; });
 }
 
@@ -53,7 +53,7 @@ PromiseResult result_of(properties::PromiseId id, const Outcome& outcome) {
     if (any(promise.parts, [](const Report& report) { return report.excusable; }))
         return PromiseResult::WouldBeExcused;
     if (any(promise.parts, [](const Report& report) { return report.forgone; }))
-        return PromiseResult::Unjudged;
+        return PromiseResult::Unchecked;
     return PromiseResult::Held;
 }
 
@@ -106,7 +106,7 @@ std::string why_not_tested(const PromiseCounts& counts, properties::PromiseId id
     const PromiseResult commonest = commonest_reason(counts);
     if (commonest == Spoilt)
         return "another property failed, so these runs do not show that it held";
-    if (commonest == Unjudged)
+    if (commonest == Unchecked)
         return "a grant ended, and its client did not show when its lease had begun";
     if (commonest == LeftOut) return "the matcher in add_workload() leaves it out";
     if (commonest == NoFencing)

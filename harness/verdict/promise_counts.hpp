@@ -31,14 +31,14 @@ enum class PromiseResult : std::uint8_t {
     NoRival,
     WouldBeExcused,
     NotExercised,
-    Spoilt,    ///< inconclusive, because a property in NamedPromise::spoilt_by was violated
-    Unjudged,  ///< a checker could not judge all that the run did
+    Spoilt,     ///< inconclusive, because a property in NamedPromise::spoilt_by was violated
+    Unchecked,  ///< a checker could not judge all that the run did
 };
 PromiseResult result_of(properties::PromiseId id, const Outcome& outcome);
 
 struct PromiseCounts {
     /// By PromiseResult.
-    std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::Unjudged) + 1> runs{};
+    std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::Unchecked) + 1> runs{};
     Effects of_held;  ///< of the runs in which it held
     /// The number of runs that broke the promise, excluding runs that were expected to break it.
     std::uint64_t failures = 0;

@@ -67,10 +67,10 @@ std::span<const properties::NamedPromise> main_promises() {
 }
 
 /// Leaves out the runs in which one part of the promise could not have failed.
-std::uint64_t runs_that_judged(const Tally& tally, properties::PromiseId id) {
+std::uint64_t runs_that_checked(const Tally& tally, properties::PromiseId id) {
     if (std::ranges::count(counted_promises, id) == 0) return tally.runs();
     const PromiseCounts& counts = tally.promise(id);
-    return tally.runs() - counts[PromiseResult::WouldBeExcused] - counts[PromiseResult::Unjudged];
+    return tally.runs() - counts[PromiseResult::WouldBeExcused] - counts[PromiseResult::Unchecked];
 }
 
 bool is_spoilt(const Tally& tally, const properties::NamedPromise& promise) {
@@ -123,7 +123,7 @@ std::vector<HeldPromise> held_promises(const Tally& tally) {
     };
     for (const properties::NamedPromise& promise : main_promises())
         if (!is_spoilt(tally, promise))
-            add(promise.shown_by, promise.words, runs_that_judged(tally, promise.id));
+            add(promise.shown_by, promise.words, runs_that_checked(tally, promise.id));
     for (const PropertyId id : tally.demands().held)
         add(id, properties::describe(id).name, tally.runs());
     return held;

@@ -356,11 +356,11 @@ std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {
         lines.push_back({"note", std::move(text)});
     if (fencing_never_acted(promise_counts(tallies, PromiseId::ExclusionUnderFencing)))
         lines.push_back({"note", "no write came too late, so fencing had none to refuse"});
-    for (ResultLine& line : not_judged_lines(tallies, false)) lines.push_back(std::move(line));
+    for (ResultLine& line : not_checked_lines(tallies, false)) lines.push_back(std::move(line));
     return lines;
 }
 
-std::vector<ResultLine> not_judged_lines(std::span<const Tally> tallies, bool are_routine) {
+std::vector<ResultLine> not_checked_lines(std::span<const Tally> tallies, bool are_routine) {
     using enum properties::ExcuseId;
     std::map<properties::ExcuseId, std::vector<std::string>> codes;
     for (const PropertyId id : properties::all_properties()) {

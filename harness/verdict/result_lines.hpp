@@ -56,7 +56,7 @@ std::vector<ResultLine> held_lines(std::span<const Tally> tallies);
 ResultLine excused_line(std::span<const Tally> tallies);
 /// Says which properties no run has judged, and why. Routine reasons are those that every run of a
 /// service or worker has, for dozens of properties. They are for --verbose.
-std::vector<ResultLine> not_judged_lines(std::span<const Tally> tallies, bool are_routine);
+std::vector<ResultLine> not_checked_lines(std::span<const Tally> tallies, bool are_routine);
 
 /// Counts the runs in which a healthy holder lost its lock. The text is empty if there are none.
 ResultLine losses_line(std::span<const Tally> tallies);

@@ -106,7 +106,7 @@ std::string violations_text(const Outcome& outcome, const Demands& demands,
 }
 
 /// Shows the first violation of each kind for the properties that do not apply.
-std::string unjudged_text(const Outcome& outcome, const text::Printing& how) {
+std::string unchecked_text(const Outcome& outcome, const text::Printing& how) {
     std::string out;
     for (const Report& report : outcome.reports) {
         std::set<std::string_view> shown;
@@ -146,9 +146,9 @@ std::string checked_text(const Outcome& outcome, const Demands& demands,
     for (const ResultLine& line : held_lines(std::span(&tally, 1)))
         out += labelled(line.label, line.text, how, line.tone);
     if (how.verbose) {
-        for (const ResultLine& line : not_judged_lines(std::span(&tally, 1), true))
+        for (const ResultLine& line : not_checked_lines(std::span(&tally, 1), true))
             out += labelled(line.label, line.text, how);
-        out += unjudged_text(outcome, how);
+        out += unchecked_text(outcome, how);
         out += labelled("checks", text, how);
     }
     if (!not_shown.empty())

@@ -33,10 +33,11 @@ OverallVerdict verdict_of(const Outcome& outcome, const Demands& demands) {
         if (!has_shown_all) verdict.add(Status::Undecided, "the run did not finish");
         return verdict;
     }
-    if (const auto doubt = progress_doubt(tally.exercise(), demands); !doubt.empty())
-        verdict.add(Status::Inconclusive, doubt);
-    verdict.add_each(Status::Inconclusive, doubts_of_one_run(tally));
-    verdict.merge(doubts_of_runs(tally));
+    if (const auto inconclusive_reason = why_progress_is_inconclusive(tally.exercise(), demands);
+        !inconclusive_reason.empty())
+        verdict.add(Status::Inconclusive, inconclusive_reason);
+    verdict.add_each(Status::Inconclusive, why_run_is_inconclusive(tally));
+    verdict.merge(why_runs_are_inconclusive(tally));
     if (!missing.empty() && verdict.has_passed())
         verdict.add(Status::Inconclusive,
                     joined(missing, " and ") + " not reproduced; another --seed may show it");
@@ -49,7 +50,7 @@ OverallVerdict failures_of(const Tally& tally) {
     return verdict;
 }
 
-OverallVerdict doubts_of_runs(const Tally& tally, std::string_view remedy) {
+OverallVerdict why_runs_are_inconclusive(const Tally& tally, std::string_view remedy) {
     OverallVerdict verdict;
     for (const StrayCrash& crash : tally.stray_crashes())
         verdict.add(Status::Inconclusive, stray_crash_text(crash));
@@ -59,14 +60,15 @@ OverallVerdict doubts_of_runs(const Tally& tally, std::string_view remedy) {
     return verdict;
 }
 
-std::vector<std::string> doubts_of_one_run(const Tally& tally) {
-    std::vector<std::string> doubts;
+std::vector<std::string> why_run_is_inconclusive(const Tally& tally) {
+    std::vector<std::string> inconclusive_reasons;
     for (const auto& [subject, demand] : tally.raised())
-        if (demand.kind == DemandKind::Unjudged) doubts.push_back(lack_text(demand, tally));
+        if (demand.kind == DemandKind::Unchecked)
+            inconclusive_reasons.push_back(lack_text(demand, tally));
     for (const properties::PropertyId id : tally.demands().held)
         if (const Demand held{DemandKind::Held, std::string(code_of(id))}; !is_met(held, tally))
-            doubts.push_back(lack_text(held, tally));
-    return doubts;
+            inconclusive_reasons.push_back(lack_text(held, tally));
+    return inconclusive_reasons;
 }
 
 }  // namespace lockstep::harness

@@ -16,8 +16,8 @@ OverallVerdict failures_of(const Tally& tally);
 /// What single runs leave in doubt, so that further runs cannot clear it: a crash that did not
 /// repeat, or a time limit that was missed under tight settings. `remedy` ends the texts of the
 /// latter, which have fingerprints.
-OverallVerdict doubts_of_runs(const Tally& tally, std::string_view remedy = "");
+OverallVerdict why_runs_are_inconclusive(const Tally& tally, std::string_view remedy = "");
 /// Returns the few demands that even a single run must meet, if it does not.
-std::vector<std::string> doubts_of_one_run(const Tally& tally);
+std::vector<std::string> why_run_is_inconclusive(const Tally& tally);
 
 }  // namespace lockstep::harness

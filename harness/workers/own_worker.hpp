@@ -26,7 +26,7 @@ public:
     /// After the workers were told to stop, the run calls this until it returns true.
     virtual bool wind_down() = 0;
     /// True if it has checked the property by itself, and so needs no evidence from the service.
-    virtual bool has_judged(properties::PropertyId id) const = 0;
+    virtual bool has_checked(properties::PropertyId id) const = 0;
     /// Completes its entries in the ledger, and adds its marks and effects.
     virtual void report(Outcome& outcome) = 0;
     /// Puts the names of its locks in place of their numbers.

@@ -2,7 +2,7 @@
 
 #include "core/base/in_seconds.hpp"
 #include "core/base/time.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 
 namespace lockstep::kinds {
 inline const ViolationKind backup_covers_leases{

@@ -1,7 +1,7 @@
 #include "properties/audit/call_audit.hpp"
 
 #include "core/wire/codec.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 
 namespace lockstep::kinds {
 const ViolationKind application_knows_its_locks{

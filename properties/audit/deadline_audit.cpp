@@ -1,7 +1,7 @@
 #include "properties/audit/deadline_audit.hpp"
 
 #include "core/base/in_seconds.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 
 #include <algorithm>
 #include <variant>

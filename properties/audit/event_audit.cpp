@@ -1,6 +1,6 @@
 #include "properties/audit/event_audit.hpp"
 
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 
 namespace lockstep::audit {
 namespace {

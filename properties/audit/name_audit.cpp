@@ -1,6 +1,6 @@
 #include "properties/audit/name_audit.hpp"
 
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 
 #include <cstdint>
 #include <span>

@@ -1,7 +1,7 @@
 #include "properties/audit/old_reply_audit.hpp"
 
 #include "core/wire/codec.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "properties/audit/replica_audit.hpp"
 
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/facts/design.hpp"
 
 #include <algorithm>
@@ -134,10 +134,10 @@ void ReplicaAudit::stepped() {
 
 /// A leader knows that it still leads only from a majority's answers to a later round (§6.4).
 void ReplicaAudit::check_rounds(const raft::Leader& leader) {
-    if (!leader.asked.empty() && leader.asked.back().context != context_)
-        LOCKSTEP_DEMAND_RULE(kinds::round_follows_request, leader.asked.back().round > round_,
+    if (!leader.requested.empty() && leader.requested.back().context != context_)
+        LOCKSTEP_DEMAND_RULE(kinds::round_follows_request, leader.requested.back().round > round_,
                              "round {} began before the request that it should confirm",
-                             leader.asked.back().round);
+                             leader.requested.back().round);
     if (leader.round_acked == round_acked_ || replica_.members().since > commit_) return;
     std::size_t answered = replica_.votes() ? 1 : 0;
     for (const raft::Peer& peer : leader.peers)

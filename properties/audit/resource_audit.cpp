@@ -1,8 +1,8 @@
 #include "properties/audit/resource_audit.hpp"
 
 #include "core/wire/codec.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/audit/event_audit.hpp"
-#include "properties/audit/objection.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -78,12 +78,12 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
     const auto* endpoint = std::get_if<resource::Endpoint>(&machine);
     resource::Record expected = record_of(machine);
     bool changes = false;
-    if (const auto* asked = std::get_if<resource::Request>(&input)) {
+    if (const auto* requested = std::get_if<resource::Request>(&input)) {
         ++unanswered_;
-        const auto* call = std::get_if<wire::Call>(&asked->request);
+        const auto* call = std::get_if<wire::Call>(&requested->request);
         const resource::Record before = expected;
-        verdicts_.push_back(endpoint != nullptr ? decide(asked->request, *endpoint)
-                                                : Verdict{decide(asked->request, expected)});
+        verdicts_.push_back(endpoint != nullptr ? decide(requested->request, *endpoint)
+                                                : Verdict{decide(requested->request, expected)});
         changes = expected != before || (endpoint != nullptr && verdicts_.back().accepted &&
                                          call != nullptr && endpoint->find(call->key) == nullptr);
     } else {

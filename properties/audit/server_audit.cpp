@@ -1,7 +1,7 @@
 #include "properties/audit/server_audit.hpp"
 
 #include "core/wire/codec.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/audit/resource_audit.hpp"
 #include "properties/audit/table_audit.hpp"
 
@@ -35,7 +35,7 @@ void ServerAudit::before(const server::Input& input, LocalTime now) {
     if (const auto* received = std::get_if<server::PeerMessage>(&input))
         before(received->from, received->message);
     if (const auto* request = std::get_if<server::ClientRequest>(&input)) {
-        Copies& copies = asked_[{request->from, key_of(request->request)}];
+        Copies& copies = requested_[{request->from, key_of(request->request)}];
         ++copies.open;
         copies.waits_since = std::min(copies.waits_since, now);
     }
@@ -51,7 +51,7 @@ void ServerAudit::after(const server::Effects& effects, LocalTime now) {
     events_.after(effects);
     if (!effects.events.empty()) follow_log(effects);
     for (const server::Reply& reply : effects.replies) check_reply(reply);
-    if (!asked_.empty() || !expiring_.empty()) check_all_answered(now);
+    if (!requested_.empty() || !expiring_.empty()) check_all_answered(now);
     applied_ = server_.table().applied();
     if (++steps_ % 64 == 0) check_memory();
 }
@@ -80,17 +80,17 @@ void ServerAudit::follow_log(const server::Effects& effects) {
 void ServerAudit::check_reply(const server::Reply& reply) {
     if (const auto* renewed = std::get_if<wire::KeepAliveReply>(&reply.reply))
         if (applied_ == server_.table().applied()) check_renewal(reply.to, *renewed);
-    const auto copies = asked_.find({reply.to, key_of(reply.reply)});
+    const auto copies = requested_.find({reply.to, key_of(reply.reply)});
     const auto* answer = std::get_if<wire::RequestReply>(&reply.reply);
     if (answer != nullptr && answer->status == AnswerStatus::Granted) {
         // A waiter gets its grant without asking again, so a grant uses up no copy.
-        if (copies != asked_.end()) copies->second.waits_since = LocalTime::never();
+        if (copies != requested_.end()) copies->second.waits_since = LocalTime::never();
         return;
     }
-    LOCKSTEP_DEMAND(kinds::one_answer_for_each_request, copies != asked_.end(),
+    LOCKSTEP_DEMAND(kinds::one_answer_for_each_request, copies != requested_.end(),
                     "no request waits for its reply: {}", wire::to_string(reply.reply));
     copies->second.waits_since = LocalTime::never();
-    if (--copies->second.open == 0) asked_.erase(copies);
+    if (--copies->second.open == 0) requested_.erase(copies);
 }
 
 /// A client relies on the grants that a renewal lists, and counts a hold from a listed wait.
@@ -117,7 +117,7 @@ void ServerAudit::check_all_answered(LocalTime now) {
     if (leader != nullptr && (server_.table().applied() < replica.last_index() ||
                               !leader->asked.empty() || leader->successor))
         return;
-    std::erase_if(asked_, [&](const auto& item) {
+    std::erase_if(requested_, [&](const auto& item) {
         const RequestKey& key = item.first.second;
         const LocalTime since = item.second.waits_since;
         if (since == LocalTime::never() ||
@@ -136,7 +136,7 @@ void ServerAudit::check_memory() const {
     try {
         server_.check_invariants();
     } catch (const AssertionFailed& failed) {
-        throw Objection(kinds::timers_fit_table, failed.what());
+        throw AuditViolation(kinds::timers_fit_table, failed.what());
     }
 }
 

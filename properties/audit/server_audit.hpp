@@ -45,7 +45,7 @@ private:
     TableAudit& table_;
     ReplicaAudit replica_;
     EventAudit events_;
-    std::map<std::pair<NodeId, RequestKey>, Copies> asked_;
+    std::map<std::pair<NodeId, RequestKey>, Copies> requested_;
     std::set<SessionId> expiring_;       ///< their renewals may stay unanswered
     std::deque<raft::Entry> unapplied_;  ///< of a leader, whose step may apply and compact them
     LogIndex applied_;                   ///< before this step

@@ -1,8 +1,8 @@
 #include "properties/audit/table_audit.hpp"
 
 #include "core/wire/codec.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/audit/name_audit.hpp"
-#include "properties/audit/objection.hpp"
 
 namespace lockstep::kinds {
 const ViolationKind table_follows_model{

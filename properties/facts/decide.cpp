@@ -61,7 +61,7 @@ Report sum_up(PropertyId id, const Ledger& ledger, std::span<const Excuse> excus
         for (const Need need : ledger.design()->further_needs(id))
             if (std::ranges::count(report.needs, need) == 0) report.needs.push_back(need);
     if (report.not_judged) {
-        report.unjudged = violations_of(id, ledger, excuses);
+        report.unchecked = violations_of(id, ledger, excuses);
         return report;
     }
     report.excusable = assumes && ledger.broken_by({sim::SimTime::never(), {}, UINT64_MAX}, id);

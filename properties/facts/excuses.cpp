@@ -26,9 +26,9 @@ bool one_of(PropertyId id, std::string_view /*kind*/) {
     return ((id == ids) || ...);
 }
 
-template <JudgedIn runs>
+template <CheckedIn runs>
 bool all_but(PropertyId id, std::string_view /*kind*/) {
-    return !is_judged_in(runs, id);
+    return !is_checked_in(runs, id);
 }
 
 template <Assumption assumption>
@@ -73,7 +73,7 @@ constexpr std::string_view from_then_on = "from then on";
 constexpr std::array rows{
     ExcuseRow{NotReported, DoesNotApply, "not-reported", any, whole_run,
               "the service does not report what the check needs"},
-    ExcuseRow{OwnWorker, DoesNotApply, "own-worker", all_but<JudgedIn::Worker>, whole_run,
+    ExcuseRow{OwnWorker, DoesNotApply, "own-worker", all_but<CheckedIn::Worker>, whole_run,
               "limits on time and effort assume the built-in workloads"},
     ExcuseRow{LeftOut, DoesNotApply, "left-out", any, whole_run,
               "the matcher in add_workload() leaves it out"},
@@ -98,7 +98,7 @@ constexpr std::array rows{
               "a clock stopped"},
     ExcuseRow{LostMajority, Happened, "majority-lives", needs<Assumption::MajorityLives>,
               from_then_on, "no majority of the servers was running"},
-    ExcuseRow{Restore, Happened, "restore", all_but<JudgedIn::Restore>, from_then_on,
+    ExcuseRow{Restore, Happened, "restore", all_but<CheckedIn::Restore>, from_then_on,
               "the cluster was restored from a backup"},
     ExcuseRow{TiedElection, Happened, "tied-election", waits_for_leader,
               "that election, and the time to recover from it",

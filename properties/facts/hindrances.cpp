@@ -45,7 +45,7 @@ void Hindrances::on(const Stamp& stamp, const sim::WorldEvent& event) {
             [&](const sim::DiskStalled& e) { change(stamp).disk_stalled = e.on; },
             [&](const sim::DiskTroubled& e) {
                 if (std::exchange(change(stamp).disk_troubled, e.on) == e.on) return;
-                troubled_disks_ = e.on ? troubled_disks_ + 1 : troubled_disks_ - 1;
+                faulty_disks_ = e.on ? faulty_disks_ + 1 : faulty_disks_ - 1;
             },
             [&](const sim::FaultStarted&) {
                 ++change(stamp).faults;
@@ -71,18 +71,18 @@ void Hindrances::on_useless(const Stamp& stamp) {
 void Hindrances::on_link(const Stamp& stamp, const sim::LinkTroubled& event) {
     const Link link{stamp.process, event.peer};
     if (event.on) {
-        Trouble& trouble = troubles_.try_emplace(link, stamp.at).first->second;
-        trouble.cut = event.cut;
-        trouble.slow |= !event.cut;
+        LinkFaults& link_fault = link_faults_.try_emplace(link, stamp.at).first->second;
+        link_fault.cut = event.cut;
+        link_fault.slow |= !event.cut;
         return;
     }
-    troubles_.erase(link);
+    link_faults_.erase(link);
     recovered_[link] = stamp.at;
     returned({event.peer, stamp.process});
 }
 
 void Hindrances::returned(const Link& link) {
-    if (const auto found = troubles_.find(link); found != troubles_.end())
+    if (const auto found = link_faults_.find(link); found != link_faults_.end())
         found->second.receiver_returned = true;
 }
 
@@ -117,7 +117,7 @@ sim::SimTime Hindrances::works_since(sim::ProcessId id) {
 sim::SimTime Hindrances::works_since(sim::ProcessId a, sim::ProcessId b) const {
     sim::SimTime since;
     for (const Link& link : {Link(a, b), Link(b, a)}) {
-        if (troubles_.contains(link)) return sim::SimTime::never();
+        if (link_faults_.contains(link)) return sim::SimTime::never();
         if (const auto recovered = recovered_.find(link); recovered != recovered_.end())
             since = std::max(since, recovered->second);
     }

@@ -37,7 +37,7 @@ public:
         bool stopped() const { return !up || (stalled & 1) != 0; }
     };
     /// What faults do to one direction between two processes.
-    struct Trouble {
+    struct LinkFaults {
         sim::SimTime since;
         bool cut = false;   ///< no message comes through
         bool slow = false;  ///< some messages may have been delayed for long since `since`
@@ -75,17 +75,17 @@ public:
 
     const Process& process(sim::ProcessId id) { return processes_[id]; }
     /// Returns null if no fault affects this direction.
-    const Trouble* trouble(sim::ProcessId from, sim::ProcessId to) const {
-        const auto found = troubles_.find({from, to});
-        return found != troubles_.end() ? &found->second : nullptr;
+    const LinkFaults* link_fault(sim::ProcessId from, sim::ProcessId to) const {
+        const auto found = link_faults_.find({from, to});
+        return found != link_faults_.end() ? &found->second : nullptr;
     }
-    bool any_link_troubled() const { return !troubles_.empty(); }
+    bool any_link_troubled() const { return !link_faults_.empty(); }
     /// Since when no fault has hindered the process or its disk. SimTime::never() if one does now.
     sim::SimTime works_since(sim::ProcessId id);
     /// The same for both directions between two processes.
     sim::SimTime works_since(sim::ProcessId a, sim::ProcessId b) const;
     /// True if any fault is active, or still holds back a message or a sync.
-    bool any_fault() const { return faults_ > 0 || troubled_disks_ > 0 || !troubles_.empty(); }
+    bool any_fault() const { return faults_ > 0 || faulty_disks_ > 0 || !link_faults_.empty(); }
 
     // Hiccups.
 
@@ -118,10 +118,10 @@ private:
     bool hiccups_unknown_;
 
     NodeMap<sim::ProcessId, Process> processes_;
-    std::map<Link, Trouble> troubles_;
+    std::map<Link, LinkFaults> link_faults_;
     std::map<Link, sim::SimTime> recovered_;  ///< when each link's last trouble ended
     std::uint32_t faults_ = 0;
-    std::uint32_t troubled_disks_ = 0;
+    std::uint32_t faulty_disks_ = 0;
     std::vector<Hiccup> hiccups_;  ///< in the order of `at`
     sim::SimTime delayed_until_;
 };

@@ -77,7 +77,7 @@ bool Majority::reaches(sim::ProcessId id) {
 bool Majority::all_or_nothing(sim::ProcessId client) {
     for (const sim::ProcessId from : servers_)
         for (const sim::ProcessId to : servers_)
-            if (const Trouble* trouble = hindrances_.trouble(from, to);
+            if (const Trouble* trouble = hindrances_.link_fault(from, to);
                 trouble != nullptr && trouble->slow)
                 return false;
     return std::ranges::none_of(servers_, [&](sim::ProcessId server) {
@@ -98,10 +98,10 @@ bool Majority::in_touch(sim::ProcessId server) {
 bool Majority::in_touch(sim::ProcessId server, events::ServerSet voters) {
     Set heard = only(server);
     for (const sim::ProcessId other : servers_) {
-        const Trouble* trouble = hindrances_.trouble(other, server);
+        const Trouble* trouble = hindrances_.link_fault(other, server);
         const bool old_answers = trouble != nullptr && trouble->slow;
         // A black hole swallows only new messages. Delayed ones and late copies still arrive.
-        const Trouble* outward = hindrances_.trouble(server, other);
+        const Trouble* outward = hindrances_.link_fault(server, other);
         const bool old_questions = outward != nullptr && trouble == nullptr &&
                                    (outward->slow || outward->receiver_returned);
         const bool is_cut =
@@ -116,7 +116,7 @@ bool Majority::in_touch(sim::ProcessId server, events::ServerSet voters) {
 Majority::Set Majority::heard_by(sim::ProcessId server) {
     Set heard = only(server);
     for (const sim::ProcessId other : servers_) {
-        const Trouble* trouble = hindrances_.trouble(other, server);
+        const Trouble* trouble = hindrances_.link_fault(other, server);
         if (state(other).up && (trouble == nullptr || !trouble->cut)) heard |= only(other);
     }
     return heard;
@@ -132,8 +132,8 @@ Majority::Set Majority::in_good_touch(sim::ProcessId server) {
 }
 
 bool Majority::cut(sim::ProcessId a, sim::ProcessId b) const {
-    const Trouble* there = hindrances_.trouble(a, b);
-    const Trouble* back = hindrances_.trouble(b, a);
+    const Trouble* there = hindrances_.link_fault(a, b);
+    const Trouble* back = hindrances_.link_fault(b, a);
     return (there && there->cut) || (back && back->cut);
 }
 

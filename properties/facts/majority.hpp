@@ -96,13 +96,13 @@ private:
         std::size_t place = 0;  ///< number of the server, from 1; zero for other processes
         sim::SimTime changed;
     };
-    using Trouble = Hindrances::Trouble;
+    using Trouble = Hindrances::LinkFaults;
 
     const Hindrances::Process& state(sim::ProcessId id) { return hindrances_.process(id); }
     Set fit_servers();
     static Set bit(const Node& node) { return node.place == 0 ? 0 : Set{1} << (node.place - 1); }
     bool troubled(sim::ProcessId a, sim::ProcessId b) const {
-        return hindrances_.trouble(a, b) != nullptr || hindrances_.trouble(b, a) != nullptr;
+        return hindrances_.link_fault(a, b) != nullptr || hindrances_.link_fault(b, a) != nullptr;
     }
     bool cut(sim::ProcessId a, sim::ProcessId b) const;
     void changed(const Stamp&);

@@ -27,7 +27,7 @@ enum class Topic : std::uint8_t {
     Progress,
     Timers,
     Effort,
-    Objection,  ///< an audit or the service itself reports the violation
+    AuditViolation,  ///< an audit or the service itself reports the violation
 };
 
 /// What a scenario must have, or else the property has nothing to check.
@@ -70,10 +70,10 @@ enum class AtNode : std::uint8_t {
 };
 
 /// Whether `lockstep check` judges the property, or what a history lacks for that.
-enum class InHistory : std::uint8_t { Judged, NoActs, NoOrder, NoHealing, NoServers };
+enum class InHistory : std::uint8_t { Checked, NoActs, NoOrder, NoHealing, NoServers };
 
 /// The special kinds of runs that judge a property. Combine them with `|`.
-enum class JudgedIn : std::uint8_t {
+enum class CheckedIn : std::uint8_t {
     None = 0,
     Adversary = 1,     ///< some layer of the adversary
     Kit = 2,           ///< somebody else's Raft
@@ -82,21 +82,21 @@ enum class JudgedIn : std::uint8_t {
     Worker = 16,       ///< a user's worker. Limits on time and effort assume Lockstep's workloads
 };
 
-constexpr JudgedIn operator|(JudgedIn a, JudgedIn b) {
-    return static_cast<JudgedIn>(static_cast<unsigned>(a) | static_cast<unsigned>(b));
+constexpr CheckedIn operator|(CheckedIn a, CheckedIn b) {
+    return static_cast<CheckedIn>(static_cast<unsigned>(a) | static_cast<unsigned>(b));
 }
 
 /// The constructor makes a row that omits a trait an error.
 struct Traits {
     constexpr Traits(Concern concern, Topic topic, Requires setting, Offer offer, AtNode at_node,
-                     InHistory in_history, JudgedIn judged_in)
+                     InHistory in_history, CheckedIn checked_in)
         : concern(concern),
           topic(topic),
           setting(setting),
           offer(offer),
           at_node(at_node),
           in_history(in_history),
-          judged_in(judged_in) {}
+          checked_in(checked_in) {}
 
     Concern concern;
     Topic topic;
@@ -104,13 +104,13 @@ struct Traits {
     Offer offer;
     AtNode at_node;
     InHistory in_history;
-    JudgedIn judged_in;
+    CheckedIn checked_in;
 };
 
 const Traits& traits_of(PropertyId id);
 
-inline bool is_judged_in(JudgedIn runs, PropertyId id) {
-    return (static_cast<unsigned>(traits_of(id).judged_in) & static_cast<unsigned>(runs)) != 0;
+inline bool is_checked_in(CheckedIn runs, PropertyId id) {
+    return (static_cast<unsigned>(traits_of(id).checked_in) & static_cast<unsigned>(runs)) != 0;
 }
 
 }  // namespace lockstep::properties

@@ -29,12 +29,12 @@ void GrantEnds::on(const Stamp& stamp, const events::GrantTold& e) {
     hold->is_told = true;
     // A client that trusts only a part of its lease seems to have asked before it did.
     if (hold->lease_since && !hold->names_answers && !context_.setup.shares_leases)
-        hold->lease_since = std::max(*hold->lease_since, hold->asked);
+        hold->lease_since = std::max(*hold->lease_since, hold->requested);
     if (hold->lease_since && !hold->names_answers)
         hold->lease_since = std::min(*hold->lease_since, hold->granted);
     if (hold->lease_since) count_from(e.session, *hold, *hold->lease_since);
     if (!hold->end) return;
-    judge(stamp, e.session, *hold, *hold->end);
+    check(stamp, e.session, *hold, *hold->end);
     forget(request);
 }
 
@@ -163,11 +163,11 @@ void GrantEnds::ends(Request request, FencingToken token, const End& end) {
         hold->end = end;
         return;
     }
-    judge(end.stamp, request.first, *hold, end);
+    check(end.stamp, request.first, *hold, end);
     forget(request);
 }
 
-void GrantEnds::judge(const Stamp& now, SessionId session, const Hold& hold, const End& end) {
+void GrantEnds::check(const Stamp& now, SessionId session, const Hold& hold, const End& end) {
     const Setup& setup = context_.setup;
     if (end.how == How::HoldLimit) {
         const Duration held = end.stamp.at - hold.granted;
@@ -179,7 +179,7 @@ void GrantEnds::judge(const Stamp& now, SessionId session, const Hold& hold, con
     }
     // A client that has stopped its application may free the lock without a further event.
     if (end.how == How::Release && hold.is_lost) return;
-    if (!has_sessions()) return judge_lease(now, session, hold, end);
+    if (!has_sessions()) return check_lease(now, session, hold, end);
     if (end.how == How::Expiry) return;
     context_.ledger.violated(kinds::ended_unasked, now, [&] {
         return fmt::format("{} ended at {}, although its holder had not given it up",
@@ -187,11 +187,11 @@ void GrantEnds::judge(const Stamp& now, SessionId session, const Hold& hold, con
     });
 }
 
-void GrantEnds::judge_lease(const Stamp& now, SessionId session, const Hold& hold, const End& end) {
+void GrantEnds::check_lease(const Stamp& now, SessionId session, const Hold& hold, const End& end) {
     const Setup& setup = context_.setup;
     const Duration least = shrink(setup.ttl, setup.drift_bound);
     // Without evidence, the lease began between the first request and the grant.
-    const sim::SimTime earliest = setup.shares_leases ? sim::SimTime() - least : hold.asked;
+    const sim::SimTime earliest = setup.shares_leases ? sim::SimTime() - least : hold.requested;
     if (end.stamp.at - hold.lease_since.value_or(hold.granted) >= least)
         return context_.ledger.checked(PropertyId::Lock3);
     const Duration passed = end.stamp.at - hold.lease_since.value_or(earliest);

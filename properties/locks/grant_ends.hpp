@@ -59,7 +59,7 @@ private:
     struct Hold {
         LockId lock;
         sim::ProcessId client;
-        sim::SimTime asked;
+        sim::SimTime requested;
         FencingToken token = {};
         sim::SimTime granted = sim::SimTime::never();
         bool is_told = false;
@@ -77,8 +77,8 @@ private:
     void count_from(SessionId session, Hold& hold, sim::SimTime since);
     void forget(Request request);
     void ends(Request request, FencingToken token, const End& end);
-    void judge(const Stamp& now, SessionId session, const Hold& hold, const End& end);
-    void judge_lease(const Stamp& now, SessionId session, const Hold& hold, const End& end);
+    void check(const Stamp& now, SessionId session, const Hold& hold, const End& end);
+    void check_lease(const Stamp& now, SessionId session, const Hold& hold, const End& end);
     std::string grant_text(SessionId session, const Hold& hold) const;
 
     Context& context_;

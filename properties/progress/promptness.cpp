@@ -5,7 +5,7 @@
 
 namespace lockstep::properties {
 
-bool Promptness::calm(sim::ProcessId client, sim::SimTime since) {
+bool Promptness::fault_free(sim::ProcessId client, sim::SimTime since) {
     const Setup& setup = context_.setup;
     Majority& majority = context_.majority;
     if (setup.request_time.ns == 0 || !sound_ || !majority.complete() || !majority.reaches(client))
@@ -17,7 +17,7 @@ bool Promptness::calm(sim::ProcessId client, sim::SimTime since) {
 }
 
 void Promptness::count(const Stamp& stamp, Tally& tally, sim::SimTime called) {
-    if (!calm(stamp.process, called)) return;
+    if (!fault_free(stamp.process, called)) return;
     ++tally.all;
     // A service may collect requests for a moment, but must not wait for its next heartbeat.
     if (stamp.at - called <= context_.setup.request_time + context_.setup.heartbeat / 10) return;
@@ -79,7 +79,7 @@ void Promptness::on(const Stamp& stamp, const events::AcquireReturned& e) {
     session->last_call = session->call_before;
     const sim::SimTime recently =
         stamp.at - context_.setup.retry_every * 2 - context_.setup.request_time;
-    if (!calm(stamp.process, recently)) return;
+    if (!fault_free(stamp.process, recently)) return;
     context_.ledger.checked(PropertyId::Grant2);
     if (session->last_call >= recently) return;
     context_.ledger.violated(kinds::false_limit, stamp, [&] {

@@ -63,7 +63,7 @@ private:
     };
 
     /// True if nothing has disturbed the client or a server from well before `since` until now.
-    bool calm(sim::ProcessId client, sim::SimTime since);
+    bool fault_free(sim::ProcessId client, sim::SimTime since);
     void count(const Stamp&, Tally&, sim::SimTime called);
 
     Context& context_;

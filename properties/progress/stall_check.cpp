@@ -160,11 +160,11 @@ Duration StallCheck::excused_by_holds(sim::SimTime now) const {
 void StallCheck::end_gap(const GroupStamp& stamp) {
     if (!since_) return;
     const sim::SimTime from = *since_;
-    if (stamp.at - from > terms_.limit) judge_gap(stamp, from);
+    if (stamp.at - from > terms_.limit) check_gap(stamp, from);
     since_.reset();
 }
 
-void StallCheck::judge_gap(const GroupStamp& stamp, sim::SimTime from) {
+void StallCheck::check_gap(const GroupStamp& stamp, sim::SimTime from) {
     const Duration withheld = hindrances_.withheld(
         from, stamp.at, [](const auto&) { return true; }, &Hindrances::Hiccup::at_worst);
     const Duration allowed = terms_.limit + withheld + excused_by_holds(stamp.at);

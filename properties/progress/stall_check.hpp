@@ -68,7 +68,7 @@ private:
     void forget_waits(sim::ProcessId worker);
     /// Judges the gap that ends now. The next one begins with `resume`.
     void end_gap(const GroupStamp& stamp);
-    void judge_gap(const GroupStamp& stamp, sim::SimTime from);
+    void check_gap(const GroupStamp& stamp, sim::SimTime from);
     void resume(sim::SimTime now);
     void begin_gap(sim::SimTime now);
     Duration excused_by_holds(sim::SimTime now) const;

@@ -34,7 +34,7 @@ void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
         // The candidate may count on a pre-vote that has been on a slow link for long.
         Majority& majority = context_.majority;
         for (const sim::ProcessId from : majority.servers())
-            if (const auto* trouble = majority.hindrances().trouble(from, stamp.process);
+            if (const auto* trouble = majority.hindrances().link_fault(from, stamp.process);
                 trouble != nullptr && from != leader_ && !trouble->cut)
                 overtaken_at_ = std::min(overtaken_at_, trouble->since);
         for (const Hindrances::Hiccup& hiccup : majority.hindrances().hiccups_since(stamp.at))

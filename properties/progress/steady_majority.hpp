@@ -3,7 +3,7 @@
 #include "core/events/raft_events.hpp"
 #include "properties/facts/context.hpp"
 #include "properties/facts/fresh_pieces.hpp"
-#include "properties/progress/election_luck.hpp"
+#include "properties/progress/election_randomness.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -17,7 +17,8 @@ namespace lockstep::properties {
 ///   AVAIL-4 FollowersCatchUp each of its servers soon has what the leader appended
 ///
 /// The bound of AVAIL-3 is for all elections of a run together: one and a half election timeouts
-/// for each, and a few more. Time that an election loses by chance does not count (ElectionLuck).
+/// for each, and a few more. Time that an election loses by chance does not count
+/// (ElectionRandomness).
 class SteadyMajority {
 public:
     explicit SteadyMajority(Context& context) : context_(context), luck_(context) {}
@@ -50,7 +51,7 @@ public:
     void on(const Stamp& stamp, const sim::FaultEnded& e) { disturbed(stamp, e, true); }
     void on(const Stamp& stamp, const sim::LinkTroubled& e);
     void finish(const Stamp& stamp) { before_change(stamp); }
-    const ElectionLuck& luck() const { return luck_; }
+    const ElectionRandomness& luck() const { return luck_; }
 
 private:
     void changes(const Stamp& stamp, bool returns) {
@@ -83,7 +84,7 @@ private:
     void judge_follower(const Stamp&, sim::ProcessId server);
 
     Context& context_;
-    ElectionLuck luck_;
+    ElectionRandomness luck_;
     Term term_;              ///< the highest term that had a leader
     sim::ProcessId leader_;  ///< the leader of that term; zero if it no longer leads
     sim::SimTime leads_since_;

@@ -25,7 +25,7 @@ SurvivalCheck::SurvivalCheck(Terms terms, Workers workers, Hindrances hindrances
 
 void SurvivalCheck::on(const GroupStamp& stamp, const events::Event& event) {
     if (std::holds_alternative<events::BecameLeader>(event)) elected_ = stamp.at;
-    judge(stamp);
+    check(stamp);
     for (Hold& hold : holds_)
         if (hold.client == stamp.process) follow_work(stamp, event, hold);
     follow_holds(stamp, event);
@@ -34,7 +34,7 @@ void SurvivalCheck::on(const GroupStamp& stamp, const events::Event& event) {
 void SurvivalCheck::on(const GroupStamp& stamp, const sim::WorldEvent& event) {
     // This event can come in the middle of a crash, when the service does not know yet that the
     // server's program is gone.
-    if (!std::holds_alternative<sim::AssumptionBroken>(event)) judge(stamp);
+    if (!std::holds_alternative<sim::AssumptionBroken>(event)) check(stamp);
     hindrances_.on(stamp, event);
     health_.on(stamp, event);
     follow_faults(stamp, event);
@@ -42,14 +42,14 @@ void SurvivalCheck::on(const GroupStamp& stamp, const sim::WorldEvent& event) {
         std::erase_if(holds_, [&](const Hold& hold) { return hold.client == stamp.process; });
 }
 
-void SurvivalCheck::judge(const GroupStamp& stamp) {
+void SurvivalCheck::check(const GroupStamp& stamp) {
     if (terms_.has_dropped) find_dropped(stamp);
     if (!terms_.must_survive) return;
     // A hold that lasts for a lease within a fault is tested, even if it ends before the fault.
     sim::SimTime first_fault = terms_.stops_target.empty() ? sim::SimTime{} : stamp.at;
     for (const auto& [fault, began] : faults_) first_fault = std::min(first_fault, began);
     for (const Hold& hold : holds_) {
-        judge_idleness(stamp, hold, false);
+        check_idleness(stamp, hold, false);
         if (stamp.at - std::max(hold.since, first_fault) >= terms_.ttl &&
             health_.is_healthy(hold.client, stamp.at, terms_.ttl))
             opposed_ = true;
@@ -72,7 +72,7 @@ void SurvivalCheck::find_dropped(const GroupStamp& stamp) {
     looked_ = stamp.at;
 }
 
-void SurvivalCheck::judge_idleness(const GroupStamp& stamp, const Hold& hold, bool ends) {
+void SurvivalCheck::check_idleness(const GroupStamp& stamp, const Hold& hold, bool ends) {
     if (!terms_.must_survive || !terms_.knows_work || is_idleness_told_ || !hold.awaited.empty())
         return;
     const Duration usual =
@@ -155,7 +155,7 @@ void SurvivalCheck::follow_work(const GroupStamp& stamp, const events::Event& ev
     } else if ((write != nullptr && write->resource == workers_.resource_of(hold.lock)) ||
                (call != nullptr && call->resource == workers_.resource_of(hold.lock)) ||
                (release != nullptr && release->lock == hold.lock)) {
-        judge_idleness(stamp, hold, true);
+        check_idleness(stamp, hold, true);
         hold.worked = stamp.at;
     }
 }

@@ -76,10 +76,10 @@ private:
         bool forgotten = false;  ///< its worker has asked for the same lock again
     };
 
-    void judge(const GroupStamp& stamp);
+    void check(const GroupStamp& stamp);
     void find_dropped(const GroupStamp& stamp);
     /// `ends`: the holder now works again, or releases the lock.
-    void judge_idleness(const GroupStamp& stamp, const Hold& hold, bool ends);
+    void check_idleness(const GroupStamp& stamp, const Hold& hold, bool ends);
     void follow_holds(const GroupStamp& stamp, const events::Event& event);
     void follow_work(const GroupStamp& stamp, const events::Event& event, Hold& hold);
     void follow_faults(const GroupStamp& stamp, const sim::WorldEvent& event);

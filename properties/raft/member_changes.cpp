@@ -32,7 +32,7 @@ void MemberChanges::on(const Stamp& stamp, const events::BecameLeader& /*e*/) {
 
 void MemberChanges::on(const Stamp& stamp, const events::MembersChanged& e) {
     servers_[stamp.process].counts_on = e;
-    if (const auto& before = context_.members.replaced()) judge_change(stamp, *before, e);
+    if (const auto& before = context_.members.replaced()) check_change(stamp, *before, e);
 }
 
 void MemberChanges::follows_log(const Stamp& stamp) {
@@ -50,7 +50,7 @@ void MemberChanges::follows_log(const Stamp& stamp) {
     });
 }
 
-void MemberChanges::judge_change(const Stamp& stamp, const Members::View& before,
+void MemberChanges::check_change(const Stamp& stamp, const Members::View& before,
                                  const Members::View& now) {
     context_.ledger.checked(PropertyId::Raft9);
     const auto object = [&](const ViolationKind& kind, const char* why) {

@@ -50,7 +50,7 @@ private:
 
     void silent(const Stamp& stamp);
     void follows_log(const Stamp& stamp);
-    void judge_change(const Stamp& stamp, const Members::View& before, const Members::View& now);
+    void check_change(const Stamp& stamp, const Members::View& before, const Members::View& now);
     bool leaves_no_majority(const Stamp& stamp, events::ServerSet voters);
     std::string names(events::ServerSet servers) const;
 

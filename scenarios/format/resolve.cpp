@@ -12,9 +12,9 @@
 #include "scenarios/format/pinned_check.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
+#include "scenarios/plan/injections.hpp"
 #include "scenarios/plan/late_writes.hpp"
 #include "scenarios/plan/run_length.hpp"
-#include "scenarios/plan/strikes.hpp"
 #include "sim/swarm.hpp"
 #include "sim/swarm_patterns.hpp"
 

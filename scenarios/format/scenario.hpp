@@ -204,7 +204,7 @@ struct RunSettings {
     Switch wire_codec = Switch::Off;  ///< whether messages are encoded and decoded on their way
     bool audits = false;              ///< whether properties/audit checks each step of the core
     /// A listed fault without a trigger starts exactly at its time. Otherwise each seed chooses a
-    /// place in the turn of the worker that it hits (scenarios/plan/strikes.hpp). Always true in
+    /// place in the turn of the worker that it hits (scenarios/plan/injections.hpp). Always true in
     /// repros.
     bool exact_times = false;
     bool operator==(const RunSettings&) const = default;

@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
-#include "scenarios/plan/strikes.hpp"
+#include "scenarios/plan/injections.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/facts/ledger.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -15,7 +15,7 @@ void audited(Recorder& recorder, properties::PropertyId id, sim::ProcessId proce
     recorder.page().checked(id);
     try {
         audit();
-    } catch (const audit::Objection& objection) {
+    } catch (const audit::AuditViolation& objection) {
         recorder.violated(objection.kind(), process, objection.what(), objection.about());
     }
 }
@@ -28,7 +28,7 @@ void always_audited(Recorder& recorder, properties::PropertyId id, sim::ProcessI
     if (recorder.page().is_violated(id)) return;
     try {
         audit();
-    } catch (const audit::Objection& objection) {
+    } catch (const audit::AuditViolation& objection) {
         LOCKSTEP_ASSERT(objection.kind().is_early_warning, "promise={}", objection.kind().name);
         recorder.page().checked(id);
         recorder.violated(objection.kind(), process, objection.what(), objection.about());

@@ -170,7 +170,7 @@ const std::vector<Guest>& guests() {
         {"boost/", {"sim/fiber", "extras/real/wire/http_wire", "core/base/base64.hpp"}},
         {"valgrind/", {"sim/fiber", "tests/bench/"}},
         {"cxxabi.h",
-         {"tools/testing/common/promise_judge", "sim/fiber", "harness/explore/crash_place"}},
+         {"tools/testing/common/promise_checker", "sim/fiber", "harness/explore/crash_place"}},
         {"lockstep/", {"tests/manual/"}},
         {"link.h", {"harness/engine/crash_trap"}},
         {"elf.h", {"harness/explore/program_hash"}},

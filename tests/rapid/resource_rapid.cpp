@@ -1,5 +1,5 @@
 // Audits a resource with random requests, whose tokens and keys come in any order.
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/audit/resource_audit.hpp"
 #include "tests/rapid/luck.hpp"
 

@@ -1,7 +1,6 @@
-#include "tools/adversary/client_judge.hpp"
-
 #include "properties/facts/decide.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/adversary/client_checker.hpp"
 
 #include <string>
 
@@ -13,8 +12,8 @@ TEST_CASE("adversary: a client gives up its cluster only after 30 s of another o
         settings.clients = {"worker-a"};
         world::Recorder recorder;
         Stage stage{settings, recorder};
-        const HttpJudge http(stage, {});
-        ClientJudge judge(stage, http);
+        const HttpChecker http(stage, {});
+        ClientChecker judge(stage, http);
         Process& process = judge.add_process(0, seconds(10));
         judge.on_wrong_address(process, NodeId(1), true);
         stage.now.time = stage.now.time + waited;

@@ -35,10 +35,11 @@ struct WarnedRun {
     }
     void warn(const Audit& by) {
         world::always_audited(recorder, by.warning.property, {},
-                              [&] { throw audit::Objection(by.warning, "late"); });
+                              [&] { throw audit::AuditViolation(by.warning, "late"); });
     }
     void object(const ViolationKind& kind) {
-        world::audited(recorder, kind.property, {}, [&] { throw audit::Objection(kind, "wrong"); });
+        world::audited(recorder, kind.property, {},
+                       [&] { throw audit::AuditViolation(kind, "wrong"); });
     }
     WarnedRun& violates_time6() {
         recorder.ledger().open().violated(PropertyId::Time6, "any", {}, [] { return ""; });

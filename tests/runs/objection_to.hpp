@@ -1,6 +1,6 @@
 #pragma once
 
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 
 #include <string>
 

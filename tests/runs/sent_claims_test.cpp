@@ -1,5 +1,5 @@
 #include "tests/support/catch.hpp"
-#include "tools/adversary/raft_judge.hpp"
+#include "tools/adversary/raft_checker.hpp"
 #include "tools/adversary/sent_kinds.hpp"
 
 #include <deque>
@@ -35,7 +35,7 @@ public:
     /// Returns the kind of the broken promise, or "".
     std::string objection_to(const raft::Message& message) {
         try {
-            judge_sent(judge_, n1, n2, message);
+            check_sent(judge_, n1, n2, message);
         } catch (const Broken& broken) {
             return std::string(broken.kind->name);
         }
@@ -48,7 +48,7 @@ private:
     Stage stage_{settings_, recorder_};
     LogDisk first_{stage_, {1, n1, 0, 1}};
     LogDisk second_{stage_, {1, n2, 0, 1}};
-    RaftJudge judge_{stage_, 0, {}, only(n1) | only(n2), {&first_, &second_}};
+    RaftChecker judge_{stage_, 0, {}, only(n1) | only(n2), {&first_, &second_}};
 };
 
 }  // namespace

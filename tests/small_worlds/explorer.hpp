@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/prng.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/worlds.hpp"
 
@@ -94,7 +94,7 @@ private:
         try {
             exploration();
         } catch (const std::exception& error) {
-            const auto* objection = dynamic_cast<const audit::Objection*>(&error);
+            const auto* objection = dynamic_cast<const audit::AuditViolation*>(&error);
             result_.violated = objection != nullptr ? objection->kind().name : "assertion";
             result_.story = world_.describe() + "\n";
             for (std::size_t i = 0; i < path_.size(); ++i)

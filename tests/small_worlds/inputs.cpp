@@ -3,7 +3,7 @@
 #include "core/base/overloaded.hpp"
 #include "core/raft/codec.hpp"
 #include "core/wire/codec.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/fingerprint.hpp"
 

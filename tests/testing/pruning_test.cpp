@@ -2,7 +2,7 @@
 #include "core/base/prng.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
-#include "tools/testing/verify/all_orders.hpp"
+#include "tools/testing/verify/all_interleavings.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -210,12 +210,12 @@ std::optional<Outcomes> outcomes_of(const Program& program, tools::testing::Prun
             if (!me.stopping() && !program.is_judged)
                 outcomes.insert("learns: " + std::to_string(knowledge));
         });
-    tools::testing::Ground ground{*tools::testing::Plan::of(test)};
+    tools::testing::SearchState ground{*tools::testing::Plan::of(test)};
     if (!program.is_judged)
         ground.wanted = tools::testing::only(tools::testing::Rule::Own) |
                         tools::testing::only(tools::testing::Rule::Deadlock);
     tools::testing::Runner runner(ground);
-    tools::testing::AllOrders orders(
+    tools::testing::AllInterleavings orders(
         ground, {program.turns, 100, program.faults, 4, milliseconds(250), false, how});
     for (bool more = true; more; more = orders.advance()) {
         if (most_runs-- == 0) return std::nullopt;

@@ -10,7 +10,7 @@
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "sim/fiber.hpp"
-#include "tools/adversary/client_judge.hpp"
+#include "tools/adversary/client_checker.hpp"
 #include "tools/adversary/cluster.hpp"
 #include "tools/adversary/mixed_options.hpp"
 #include "tools/adversary/scale.hpp"
@@ -90,7 +90,7 @@ void Adversary::report_so_far(harness::Outcome& outcome) const {
     outcome.raised.clear();
     for (const std::string_view member : stage_.undrawn_members)
         outcome.raised.push_back(
-            {harness::DemandKind::Unjudged, fmt::format("the member {}", member),
+            {harness::DemandKind::Unchecked, fmt::format("the member {}", member),
              fmt::format("the test is incomplete, because the adversary cannot draw the member "
                          "\"{}\" of core/node/routes.hpp. Follow the steps in "
                          "docs/change-the-core.md, under \"A new operation\"",
@@ -167,7 +167,7 @@ public:
 
     bool has_evidence(const world::ServiceFace& /*face*/,
                       properties::PropertyId id) const override {
-        return is_judged_in(properties::JudgedIn::Adversary, id);
+        return is_checked_in(properties::CheckedIn::Adversary, id);
     }
     std::optional<scenario::Objection> check(const scenario::Scenario& scenario) const override {
         if (scenario.workload.work_within ||

@@ -35,10 +35,10 @@ LocalTime clock_origin(const Stage& stage, const Process& process) {
 
 }  // namespace
 
-Application::Application(Stage& run, ClientJudge& its_judge, std::size_t caller)
-    : process(its_judge.add_process(caller, run.settings.ttl)),
+Application::Application(Stage& run, ClientChecker& its_checker, std::size_t caller)
+    : process(its_checker.add_process(caller, run.settings.ttl)),
       stage(run),
-      judge(its_judge),
+      checker(its_checker),
       clock{{}, clock_origin(run, process), {process.number % 2 == 0 ? 9'900 : 0}} {}
 
 Claim Application::draw_claim(Choices& choices) {
@@ -61,7 +61,7 @@ Claim& Application::request(Claim drawn) {
                    wish.at_least.ns > 0
                        ? fmt::format(", with a minimum time of {}", span_in_seconds(wish.at_least))
                        : "");
-    return judge.on_request(process, drawn.lock, std::move(drawn.wish));
+    return checker.on_request(process, drawn.lock, std::move(drawn.wish));
 }
 
 std::vector<NodeId> given_servers(const Stage& stage, const Process& process) {
@@ -96,8 +96,8 @@ holder::Terms library_terms(const Stage& stage, const Process& process) {
 
 class LibraryUser final : public Application {
 public:
-    LibraryUser(Stage& run, ClientJudge& its_judge, std::size_t caller)
-        : Application(run, its_judge, caller), session_(library_terms(run, process)) {}
+    LibraryUser(Stage& run, ClientChecker& its_checker, std::size_t caller)
+        : Application(run, its_checker, caller), session_(library_terms(run, process)) {}
 
     holder::Machine& machine() override { return session_; }
     bool has_left() const override { return session_.is_closed(); }
@@ -127,10 +127,10 @@ public:
             const auto [ticket, own] = *next++;
             if (!own.claim->waits() || now() < own.give_up_at) continue;
             stage.tell(id(), "gives up on {}", own.claim->wish.lock);
-            judge.on_refusal(*own.claim, Setback::None);
+            checker.on_refusal(*own.claim, Setback::None);
             end(ticket);
         }
-        if (has_left() && session_.may_leave_lock() && judge.reaches_since(process) > closing_)
+        if (has_left() && session_.may_leave_lock() && checker.reaches_since(process) > closing_)
             process.answers_for_grants = false;
     }
 
@@ -150,7 +150,7 @@ public:
     }
 
     void die() override {
-        for (const auto& [ticket, own] : std::exchange(requests_, {})) judge.on_end(*own.claim);
+        for (const auto& [ticket, own] : std::exchange(requests_, {})) checker.on_end(*own.claim);
     }
 
     /// The threads that wait behind another one for the same lock give up.
@@ -188,22 +188,22 @@ private:
         if (news.kind == Kind::Granted || news.kind == Kind::Extended)
             found->second.end = news.schedule.end;
         if (news.kind == Kind::Extended)
-            return judge.on_extension(claim, stops, simulated(news.schedule.end));
+            return checker.on_extension(claim, stops, simulated(news.schedule.end));
         stage.tell(id(), "{} {}",
                    news.kind == Kind::Granted ? "holds"
                    : news.kind == Kind::Lost  ? "learns that it no longer holds"
                                               : "does not get",
                    claim.wish.lock);
         if (news.kind == Kind::Granted)
-            return judge.on_grant(claim, news.token, stops, simulated(news.schedule.end));
-        if (news.kind == Kind::Lost) return judge.on_loss(claim, news.setback);
-        judge.on_refusal(claim, news.setback);
+            return checker.on_grant(claim, news.token, stops, simulated(news.schedule.end));
+        if (news.kind == Kind::Lost) return checker.on_loss(claim, news.setback);
+        checker.on_refusal(claim, news.setback);
         end(news.ticket);
     }
 
     void end(holder::Ticket ticket) {
         Claim& claim = *requests_.extract(ticket).mapped().claim;
-        judge.on_end(claim);
+        checker.on_end(claim);
         session_.release(claim.wish.lock, ticket, effects);
     }
 
@@ -214,8 +214,8 @@ private:
 
 class Job final : public Application {
 public:
-    Job(Stage& run, ClientJudge& its_judge, std::size_t caller, Choices& choices)
-        : Application(run, its_judge, caller),
+    Job(Stage& run, ClientChecker& its_checker, std::size_t caller, Choices& choices)
+        : Application(run, its_checker, caller),
           claim_(request(with_minimum_time(draw_claim(choices), choices))),
           holder_(with_options({.servers = given_servers(run, process).size(),
                                 .lease = process.lease,
@@ -238,24 +238,24 @@ public:
             // The job is killed at `kill`, and is gone at `end`.
             if (notice == holder::Notice::StartJob) {
                 stage.tell(id(), "starts its job under {}", claim_.wish.lock);
-                judge.on_grant(claim_, holder_.token(), simulated(schedule.terminate),
-                               simulated(std::max(schedule.kill, schedule.end)));
+                checker.on_grant(claim_, holder_.token(), simulated(schedule.terminate),
+                                 simulated(std::max(schedule.kill, schedule.end)));
             } else if (notice == holder::Notice::Extended) {
-                judge.on_extension(claim_, simulated(schedule.terminate),
-                                   simulated(std::max(schedule.kill, schedule.end)));
+                checker.on_extension(claim_, simulated(schedule.terminate),
+                                     simulated(std::max(schedule.kill, schedule.end)));
             }
             kills = kills || notice == holder::Notice::KillJob;
         }
         if (holder_.phase() == Phase::Stopping && !claim_.lost) {
             stage.tell(id(), "learns that it no longer holds {}", claim_.wish.lock);
-            judge.on_loss(claim_, holder_.setback());
+            checker.on_loss(claim_, holder_.setback());
         }
         if (kills) leave();
         if (holder_.phase() > Phase::Stopping && !claim_.over) {
             stage.tell(id(), "does not get {}", claim_.wish.lock);
-            judge.on_refusal(claim_, holder_.setback());
+            checker.on_refusal(claim_, holder_.setback());
         }
-        if (holder_.may_leave_lock() && judge.reaches_since(process) > claim_.over)
+        if (holder_.may_leave_lock() && checker.reaches_since(process) > claim_.over)
             process.answers_for_grants = false;
     }
 
@@ -264,14 +264,14 @@ public:
         stage.tell(id(), "{}", claim_.token ? "its job ends" : "is interrupted");
         claim_.keeps_minimum_time = claim_.token && claim_.wish.at_least.ns > 0 &&
                                     holder_.setback() != Setback::RenewalRefused;
-        judge.on_end(claim_);
+        checker.on_end(claim_);
         if (claim_.token)
             holder_.on_job_end(now(), effects);
         else
             holder_.on_interrupt(now(), effects);
     }
 
-    void die() override { judge.on_end(claim_); }
+    void die() override { checker.on_end(claim_); }
 
     std::optional<User> copy(const Connections& connections) const override {
         if (claim_.over) return std::nullopt;
@@ -298,8 +298,8 @@ private:
 
 class Observer final : public Application {
 public:
-    Observer(Stage& run, ClientJudge& its_judge, std::size_t caller)
-        : Application(run, its_judge, caller),
+    Observer(Stage& run, ClientChecker& its_checker, std::size_t caller)
+        : Application(run, its_checker, caller),
           watcher_(library_terms(run, process)),
           seen_(run.settings.locks.size()) {}
 
@@ -315,17 +315,17 @@ public:
         watch_->token = seen_[watch_->lock];
         const auto& wait = watch_->wish.wait;
         stage.tell(id(), "observes {}, after token {}", watch_->wish.lock, cite(watch_->token));
-        watch_->asked = stage.step();
+        watch_->requested = stage.step();
         watcher_.watch(watch_->wish.lock, watch_->token, wait ? now() + *wait : LocalTime::never());
     }
 
     void follow() override {
         if (!watch_) return;
-        if (watcher_.is_watching()) return judge.check_watch(*watch_);
+        if (watcher_.is_watching()) return checker.check_watch(*watch_);
         if (watcher_.setback() == Setback::ClusterChanged) {
-            judge.on_cluster_changed(process);  // the clients throw then, and name no holder
+            checker.on_cluster_changed(process);  // the clients throw then, and name no holder
         } else {
-            judge.on_observed(*watch_, watcher_.result());
+            checker.on_observed(*watch_, watcher_.result());
             seen_[watch_->lock] = watcher_.result().token;
         }
         watch_.reset();
@@ -354,18 +354,19 @@ std::unique_ptr<ClientLibrary> make_further_client(const Stage& stage, Connectio
     return copy_of(session, {}, std::move(connections), stage.settings);
 }
 
-std::unique_ptr<Application> make_library_user(Stage& stage, ClientJudge& judge,
+std::unique_ptr<Application> make_library_user(Stage& stage, ClientChecker& checker,
                                                std::size_t caller) {
-    return std::make_unique<LibraryUser>(stage, judge, caller);
+    return std::make_unique<LibraryUser>(stage, checker, caller);
 }
 
-std::unique_ptr<Application> make_job(Stage& stage, ClientJudge& judge, std::size_t caller,
+std::unique_ptr<Application> make_job(Stage& stage, ClientChecker& checker, std::size_t caller,
                                       Choices& choices) {
-    return std::make_unique<Job>(stage, judge, caller, choices);
+    return std::make_unique<Job>(stage, checker, caller, choices);
 }
 
-std::unique_ptr<Application> make_observer(Stage& stage, ClientJudge& judge, std::size_t caller) {
-    return std::make_unique<Observer>(stage, judge, caller);
+std::unique_ptr<Application> make_observer(Stage& stage, ClientChecker& checker,
+                                           std::size_t caller) {
+    return std::make_unique<Observer>(stage, checker, caller);
 }
 
 }  // namespace lockstep::adversary

@@ -2,7 +2,7 @@
 
 #include "core/holder/calls.hpp"
 #include "scenarios/plan/moves.hpp"
-#include "tools/adversary/client_judge.hpp"
+#include "tools/adversary/client_checker.hpp"
 #include "tools/adversary/futures/http_processes.hpp"
 #include "tools/adversary/futures/users.hpp"
 #include "tools/adversary/stage.hpp"
@@ -14,7 +14,7 @@
 namespace lockstep::adversary {
 
 /// A process that drives one state machine of core/holder as serve/ does, with the same terms. It
-/// tells the ClientJudge what the machine tells it.
+/// tells the ClientChecker what the machine tells it.
 class Application {
 public:
     virtual ~Application() = default;
@@ -44,7 +44,7 @@ public:
     holder::Effects effects;
 
 protected:
-    Application(Stage& run, ClientJudge& its_judge, std::size_t caller);
+    Application(Stage& run, ClientChecker& its_checker, std::size_t caller);
 
     NodeId id() const { return stage.caller_id(process.caller); }
     /// Draws the lock, the wait and the value.
@@ -52,7 +52,7 @@ protected:
     Claim& request(Claim drawn);
 
     Stage& stage;
-    ClientJudge& judge;
+    ClientChecker& checker;
     const SlowClock clock;
 };
 
@@ -64,12 +64,13 @@ std::unique_ptr<ClientLibrary> make_further_client(const Stage& stage, Connectio
                                                    Duration lease);
 
 /// lockstep::Client with any number of threads.
-std::unique_ptr<Application> make_library_user(Stage& stage, ClientJudge& judge,
+std::unique_ptr<Application> make_library_user(Stage& stage, ClientChecker& checker,
                                                std::size_t caller);
 /// One run of `lockstepctl lock`.
-std::unique_ptr<Application> make_job(Stage& stage, ClientJudge& judge, std::size_t caller,
+std::unique_ptr<Application> make_job(Stage& stage, ClientChecker& checker, std::size_t caller,
                                       Choices& choices);
 /// Calls of lockstep::Client::observe.
-std::unique_ptr<Application> make_observer(Stage& stage, ClientJudge& judge, std::size_t caller);
+std::unique_ptr<Application> make_observer(Stage& stage, ClientChecker& checker,
+                                           std::size_t caller);
 
 }  // namespace lockstep::adversary

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/lock/table.hpp"
-#include "tools/adversary/grant_judge.hpp"
+#include "tools/adversary/grant_checker.hpp"
 #include "tools/adversary/http_call.hpp"
 #include "tools/adversary/stage.hpp"
 
@@ -43,10 +43,10 @@ public:
     };
 
     CallModel(Stage& stage, const HttpCalls& calls, std::size_t lock, std::uint32_t group,
-              const GrantJudge& grants)
+              const GrantChecker& grants)
         : stage_(stage), calls_(calls), lock_(lock), group_(group), grants_(grants) {}
 
-    /// Call this after each committed entry of the lock's group, when the GrantJudge has seen it.
+    /// Call this after each committed entry of the lock's group, when the GrantChecker has seen it.
     void follow(const lock::Table& table);
     /// Call this when an acquire of this lock has been refused.
     void on_refusal(const HttpCall& call) const;
@@ -58,7 +58,7 @@ public:
     std::span<const State> since(std::uint64_t step) const;
     /// Says what the log has made of the lock. Its last change is decisive, or else a later
     /// `asked`.
-    Clue clue(Moment asked = {}) const;
+    Clue clue(Moment requested = {}) const;
     /// The first call with the key for which the grant was made.
     const HttpCall& call_for(const Grant& grant) const;
     /// True if a call has asked to close the session, in this way.
@@ -81,7 +81,7 @@ private:
     const HttpCalls& calls_;
     const std::size_t lock_;
     const std::uint32_t group_;
-    const GrantJudge& grants_;
+    const GrantChecker& grants_;
     std::vector<State> states_{State{}};
     std::vector<const HttpCall*> granted_;  ///< in the order of the lock's grants
 };

@@ -3,7 +3,7 @@
 #include "core/base/in_seconds.hpp"
 #include "core/holder/http.hpp"
 #include "tools/adversary/applications.hpp"
-#include "tools/adversary/client_judge.hpp"
+#include "tools/adversary/client_checker.hpp"
 #include "tools/adversary/nodes.hpp"
 
 #include <algorithm>
@@ -101,7 +101,7 @@ private:
         NodeId server;
         NodeId client;
         LocalTime timeout;
-        std::optional<std::size_t> number{};  ///< at the HttpJudge; empty if it was refused
+        std::optional<std::size_t> number{};  ///< at the HttpChecker; empty if it was refused
         bool hung_up = false;                 ///< the server has noticed that
         bool dead = false;                    ///< nothing passes, and neither end knows
         holder::Answer answer{};
@@ -114,7 +114,7 @@ private:
     void on_response(std::size_t number, const node::Response& response) override;
     sim::SimTime others_due() const override;
     void on_time() override;
-    void on_calm() override;
+    void on_fault_free() override;
     void on_end() override;
     bool is_idle() const override;
     bool is_changing() const override { return is_overloaded() || Nodes::is_changing(); }
@@ -123,7 +123,7 @@ private:
     UserCopies copy_users() override;
     void play_what_ifs(const Connection& connection, const Packet& packet);
 
-    ClientJudge& client_judge() { return judge_ ? *judge_ : judge_.emplace(stage, http()); }
+    ClientChecker& client_checker() { return judge_ ? *judge_ : judge_.emplace(stage, http()); }
     NodeId server_for(const holder::Call& call, const Process& process) const;
     bool can_learn_from(const HttpCall& call) const;
     void start_process(Seat& seat, Choices& choices);
@@ -140,10 +140,10 @@ private:
     void close(std::size_t place);
     void answer(std::size_t place, const holder::Answer& answer);
 
-    std::optional<ClientJudge> judge_;
+    std::optional<ClientChecker> judge_;
     std::vector<Seat> seats_;
     std::deque<Connection> connections_;
-    std::vector<std::size_t> places_;  ///< by the HttpJudge's number; from one, and zero for none
+    std::vector<std::size_t> places_;  ///< by the HttpChecker's number; from one, and zero for none
     std::optional<sim::SimTime> forgotten_;  ///< when the firewall last forgot the connections
     sim::SimTime overloaded_until_;
     bool has_revoked_ = false;
@@ -181,9 +181,9 @@ void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
 
 void Clients::start_process(Seat& seat, Choices& choices) {
     const auto place = static_cast<std::size_t>(&seat - seats_.data());
-    seat.application = &seat == &seats_.back() ? make_observer(stage, client_judge(), 0)
-                       : place % 3 == 2        ? make_job(stage, client_judge(), place, choices)
-                                               : make_library_user(stage, client_judge(), place);
+    seat.application = &seat == &seats_.back() ? make_observer(stage, client_checker(), 0)
+                       : place % 3 == 2        ? make_job(stage, client_checker(), place, choices)
+                                               : make_library_user(stage, client_checker(), place);
     seat.idle.clear();
     Process& process = seat.application->process;
     for (const NodeId server : given_servers(stage, process)) process.knows |= only(server);
@@ -195,7 +195,7 @@ void Clients::start_process(Seat& seat, Choices& choices) {
 void Clients::forget_connections() {
     const Duration lease = stage.settings.ttl;
     if (lease < shortest_lease_for_dead_connections) return;
-    if (forgotten_ > stage.now.time - lease || client_judge().answer_time > lease / 10) return;
+    if (forgotten_ > stage.now.time - lease || client_checker().answer_time > lease / 10) return;
     forgotten_ = stage.now.time;
     stage.tell(NoteKind::Fault, {},
                "FAULT: a firewall forgets the open connections of all clients");
@@ -233,7 +233,7 @@ void Clients::slow_down(Choices& choices) {
     constexpr std::array<std::int64_t, 4> percent_of_lease{7, 18, 0, 0};
     const std::int64_t percent = percent_of_lease.at(choices.below(percent_of_lease.size()));
     const Duration time = std::min(stage.settings.ttl * percent / 100, slowest_answer);
-    client_judge().set_answer_time(time);
+    client_checker().set_answer_time(time);
     stage.tell(NoteKind::Fault, {}, "FAULT: from now on, each answer takes {} to reach its client",
                span_in_seconds(time));
 }
@@ -299,7 +299,7 @@ NodeId Clients::server_for(const holder::Call& call, const Process& process) con
 
 /// docs/server/client.md: a client learns of the members with each renewal or watch.
 bool Clients::can_learn_from(const HttpCall& call) const {
-    return call.fate.status == 200 && stage.calm_since <= call.fate.sent.time &&
+    return call.fate.status == 200 && stage.fault_free_since <= call.fate.sent.time &&
            (call.verb == Verb::Renew || call.verb == Verb::RenewSession ||
             call.verb == Verb::Watch);
 }
@@ -426,12 +426,13 @@ void Clients::receive(Host& host, Packet packet) {
             process.hold_up(stage.now.time + longest_backoff + stage.soon());
         if (connection.number) {
             connection.seat->idle.emplace_back(connection.server, false);
-            if (connection.answer.decides()) client_judge().on_decision(process, connection.server);
+            if (connection.answer.decides())
+                client_checker().on_decision(process, connection.server);
             if (can_learn_from(http().calls()[*connection.number])) process.knows |= stage.members;
         } else if ((members() & only(connection.server)) != 0 ||
                    connection.answer.is_of_other_cluster) {
-            client_judge().on_wrong_address(process, connection.server,
-                                            connection.answer.is_of_other_cluster);
+            client_checker().on_wrong_address(process, connection.server,
+                                              connection.answer.is_of_other_cluster);
         }
         return answer(place, connection.answer);
     }
@@ -456,10 +457,10 @@ void Clients::on_response(std::size_t number, const node::Response& response) {
     Connection& connection = connections_[place];
     if (connection.seat == nullptr) return;
     // A limit of the service delays a call.
-    if (response.status == 429 || (response.status == 503 && stage.is_calm()))
+    if (response.status == 429 || (response.status == 503 && stage.is_fault_free()))
         connection.seat->application->process.hold_up(stage.now.time + stage.soon());
     connection.answer = holder::read_answer(connection.call, response.status, response.body).answer;
-    if (const Duration time = client_judge().answer_time; time.ns > 0)
+    if (const Duration time = client_checker().answer_time; time.ns > 0)
         connection.answer_due = stage.now.time + time;
     else
         post(place, Packet::Part::Answer);
@@ -498,11 +499,11 @@ void Clients::on_time() {
         else if (seat.application)
             carry_out(seat);
     }
-    client_judge().check();
+    client_checker().check();
 }
 
 /// Once the network works, TCP reports each connection whose call or answer was lost.
-void Clients::on_calm() {
+void Clients::on_fault_free() {
     // An operator may have added a learner that does not exist.
     const Servers existing = ((Servers{1} << stage.settings.servers.size()) - 1) << 1;
     stage.members &= existing & ~unreachable_;

@@ -137,7 +137,7 @@ void Cluster::follow_disks(Host& host) {
             if (disk.opened) logs.push_back(*disk.opened);
         if (logs.size() < groups_) return;
         for (std::uint32_t group = 0; group < groups_; ++group)
-            judge(group).on_opened(host.id, logs[group]);
+            checker(group).on_opened(host.id, logs[group]);
         host.up = true;
         start(host, std::move(logs));
     }
@@ -150,7 +150,7 @@ void Cluster::follow_disks(Host& host) {
 
 void Cluster::stepped(Host& host, std::uint32_t group, std::span<const raft::Persist> writes) {
     stage.step();
-    judge(group).on_step(host.id, replica(host, group), writes);
+    checker(group).on_step(host.id, replica(host, group), writes);
     notice_changes(host, group);
     if (writes.empty()) return;
     host.unsynced[group] = writes.back().id;
@@ -159,13 +159,13 @@ void Cluster::stepped(Host& host, std::uint32_t group, std::span<const raft::Per
 
 void Cluster::tell_event(const Host& host, std::uint32_t group, const events::Event& event) {
     tell_decision(stage, host.id, group, event);
-    judge(group).on_event(host.id, event);
+    checker(group).on_event(host.id, event);
 }
 
 void Cluster::send(Packet packet) {
     if (packet.message) {
         packet.kind = packet.message->index();
-        judge_sent(judge(packet.group), packet.from, packet.to, *packet.message);
+        check_sent(checker(packet.group), packet.from, packet.to, *packet.message);
     }
     packet.sent = stage.now.step;
     stage.add_to_digest(packet.to.value, packet.kind);
@@ -195,7 +195,7 @@ std::string Cluster::describe(const Packet& packet) const {
 void Cluster::deliver(Packet packet) {
     Host& host = hosts_[packet.to.value - 1];
     if (packet.message)
-        judge(packet.group)
+        checker(packet.group)
             .on_delivery(packet.from, packet.to, replica(host, packet.group), *packet.message,
                          packet.sent);
     const auto* reply =
@@ -255,7 +255,7 @@ void Cluster::finish_sync(Host& host, std::uint32_t group, std::size_t which) {
     } else {
         disk.finish_sync(which);
     }
-    judge(group).check_disk(host.id);
+    checker(group).check_disk(host.id);
     follow_disks(host);
 }
 
@@ -279,7 +279,7 @@ void Cluster::flow(std::uint32_t steps, Choices& choices) {
         end_calm();
     }
     // A message that overtakes another is a fault, which a calm cluster does not have.
-    const bool in_order = choices.below(2) == 0 || stage.calm_since != sim::SimTime::never();
+    const bool in_order = choices.below(2) == 0 || stage.fault_free_since != sim::SimTime::never();
     for (std::uint32_t taken = 0; taken < steps; ++taken)
         if (!take_step(in_order, choices)) return;
     if (steps < Move::all) return;
@@ -313,7 +313,7 @@ void Cluster::run_for(Duration span, const std::function<bool()>& done, Servers 
     const sim::SimTime end = stage.now.time + span;
     Choices plain(0);
     for (flow(Move::all, plain); stage.now.time < end && !done(); flow(Move::all, plain)) {
-        if (asleep == 0) notice_calm();
+        if (asleep == 0) notice_fault_free();
         Duration soonest = std::clamp(others_due(), stage.now.time, end) - stage.now.time;
         Host* first = nullptr;
         for (Host& host : hosts_) {

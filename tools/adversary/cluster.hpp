@@ -4,7 +4,7 @@
 #include "scenarios/plan/moves.hpp"
 #include "tools/adversary/futures/future.hpp"
 #include "tools/adversary/log_disk.hpp"
-#include "tools/adversary/raft_judge.hpp"
+#include "tools/adversary/raft_checker.hpp"
 #include "tools/adversary/stage.hpp"
 
 #include <cstdint>
@@ -96,7 +96,7 @@ protected:
     virtual void receive(Host& host, Packet packet) = 0;
     virtual void persisted(Host& host, std::uint32_t group, PersistId id) = 0;
     virtual void reset_link(Host& host, NodeId peer) = 0;
-    virtual void change(const raft::Change& asked, Host& leader, Choices& choices) = 0;
+    virtual void change(const raft::Change& requested, Host& leader, Choices& choices) = 0;
     /// Plays a move of this layer at a server that is up. Ignores the moves of other layers.
     virtual void act(Move::Kind kind, Host& host, Choices& choices) = 0;
     virtual std::string describe(const Packet& packet) const;
@@ -109,8 +109,8 @@ protected:
     /// When on_time() must be called next, for what runs beside the servers.
     virtual sim::SimTime others_due() const { return sim::SimTime::never(); }
     virtual void on_time() {}
-    /// Stage::calm_since and Stage::members have been set.
-    virtual void on_calm() {}
+    /// Stage::fault_free_since and Stage::members have been set.
+    virtual void on_fault_free() {}
     /// The moves are over.
     virtual void on_end() {}
     /// The run is over, and each lease has had time to end.
@@ -145,7 +145,7 @@ protected:
     Prng prng_of(const Host& host) const;
     std::vector<NodeId> founders() const;
     bool is_founder(const Host& host) const { return host.id.value <= founders_; }
-    RaftJudge& judge(std::uint32_t group) { return judges_[group]; }
+    RaftChecker& checker(std::uint32_t group) { return judges_[group]; }
     std::uint32_t groups() const { return groups_; }
     Host& host_of(NodeId id) { return hosts_.at(id.value - 1); }
     /// The members of all groups, as the servers with the most committed entries know them.
@@ -215,7 +215,7 @@ private:
 
     // cluster_recovery.cpp
     void notice_changes(const Host& host, std::uint32_t group);
-    void notice_calm();
+    void notice_fault_free();
     std::string unsettled(std::uint32_t group, std::uint64_t since, Servers down);
     std::string states_text(std::uint32_t group) const;
     bool can_spare(Servers down) const;
@@ -257,7 +257,7 @@ private:
     const std::uint32_t founders_;
     const Advance* advance_ = nullptr;
     std::deque<Host> hosts_;
-    std::deque<RaftJudge> judges_;
+    std::deque<RaftChecker> judges_;
     std::vector<Packet> flying_;
     std::deque<Packet> past_;  ///< these may still come late
 

@@ -41,7 +41,7 @@ void Cluster::play(const Move& move) {
         lag(host, choices);
     else if (move.kind >= Split)
         plot(move.kind, host, choices);
-    else if (move.kind == Calm)
+    else if (move.kind == FaultFree)
         work(choices);
     else if (move.kind == Members || move.kind == Transfer)
         operate(move.kind, host, choices);
@@ -222,15 +222,15 @@ void Cluster::operate(Move::Kind kind, const Host& server, Choices& choices) {
     Host* const leader = a_leader(choices);
     if (leader == nullptr || (paused_ & only(leader->id)) != 0) return;
     const raft::Member* const known = replica(*leader, 0).members().find(server.id);
-    const ChangeKind asked = kind == Move::Kind::Transfer ? ChangeKind::Transfer
-                             : known == nullptr           ? ChangeKind::AddLearner
-                             : known->votes               ? ChangeKind::Remove
-                                                          : ChangeKind::Promote;
+    const ChangeKind requested = kind == Move::Kind::Transfer ? ChangeKind::Transfer
+                                 : known == nullptr           ? ChangeKind::AddLearner
+                                 : known->votes               ? ChangeKind::Remove
+                                                              : ChangeKind::Promote;
     // A removed server never returns, so a cluster would soon have only one.
-    if (asked == ChangeKind::Remove && choices.below(3) != 0) return;
-    stage.tell(NoteKind::Call, {}, "the operator asks for: {} n{}", events::to_string(asked),
+    if (requested == ChangeKind::Remove && choices.below(3) != 0) return;
+    stage.tell(NoteKind::Call, {}, "the operator asks for: {} n{}", events::to_string(requested),
                server.id.value);
-    change({asked, server.id}, *leader, choices);
+    change({requested, server.id}, *leader, choices);
 }
 
 }  // namespace lockstep::adversary

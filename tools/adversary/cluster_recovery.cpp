@@ -36,7 +36,7 @@ constexpr std::size_t many_locks = 16;
 }  // namespace
 
 void Cluster::end_calm() {
-    stage.calm_since = sim::SimTime::never();
+    stage.fault_free_since = sim::SimTime::never();
     disturbed_ = stage.now.step;
 }
 
@@ -46,7 +46,7 @@ void Cluster::notice_changes(const Host& host, std::uint32_t group) {
     if (!own.leads()) return;
     const std::pair now(own.term(), own.members().since);
     // With several groups, the leaders spread over the servers.
-    if (stage.is_calm() && groups_ == 1 && pre_vote.in(stage.settings))
+    if (stage.is_fault_free() && groups_ == 1 && pre_vote.in(stage.settings))
         LOCKSTEP_PROMISE(stage, kinds::needless_election, now.first <= newest_[group].first,
                          "n{} begins to lead term {}, although the cluster was healthy",
                          host.id.value, now.first.value);
@@ -54,8 +54,9 @@ void Cluster::notice_changes(const Host& host, std::uint32_t group) {
     newest_[group] = std::max(newest_[group], now);
 }
 
-void Cluster::notice_calm() {
-    if (stage.calm_since != sim::SimTime::never() || (stalled_ | failing_ | paused_ | slow_) != 0)
+void Cluster::notice_fault_free() {
+    if (stage.fault_free_since != sim::SimTime::never() ||
+        (stalled_ | failing_ | paused_ | slow_) != 0)
         return;
     const auto is_set = [](Servers servers) { return servers != 0; };
     const auto is_away = [this](const Host& host) { return !host.up || is_stopping(host); };
@@ -65,9 +66,9 @@ void Cluster::notice_calm() {
     for (std::uint32_t group = 0; group < groups_; ++group)
         if (!unsettled(group, disturbed_, 0).empty()) return;
     // Whatever was lost is sent again within an election timeout.
-    stage.calm_since = stage.now.time + stage.settings.election_max;
+    stage.fault_free_since = stage.now.time + stage.settings.election_max;
     stage.members = members();
-    on_calm();
+    on_fault_free();
 }
 
 Servers Cluster::members() const {
@@ -93,10 +94,10 @@ std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since, Servers
     for (const Host& host : hosts_) {
         if (!host.up || (paused_ & only(host.id)) != 0) continue;
         const raft::Replica& own = replica(host, group);
-        if (!own.leads() || !judge(group).is_confirmed(host.id, since)) continue;
+        if (!own.leads() || !checker(group).is_confirmed(host.id, since)) continue;
         const auto lags = [&](const raft::Member& member) {
             return member.id.value <= hosts_.size() && (down & only(member.id)) == 0 &&
-                   !judge(group).keeps(member.id, own.last_index(), own.log().last_term());
+                   !checker(group).keeps(member.id, own.last_index(), own.log().last_term());
         };
         // Its next answer would end this term.
         const auto is_ahead = [&](const raft::Member& member) {
@@ -219,7 +220,7 @@ bool Cluster::draws_once_in(std::uint64_t n) const {
 /// first.
 void Cluster::recover(Choices& choices) {
     pass(milliseconds(1));
-    if (stage.calm_since != sim::SimTime::never()) return;
+    if (stage.fault_free_since != sim::SimTime::never()) return;
     const Servers stalled = stalled_;
     heal();
     for (Host& host : hosts_)

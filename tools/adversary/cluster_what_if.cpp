@@ -91,7 +91,7 @@ void Cluster::play_twins(const Choices& choices) {
         raft::Stored& twin = whole.emplace_back(log.hard, first_log().snapshot);
         for (LogIndex index = twin.snapshot.index.next(); index <= log.snapshot.index;
              index = index.next())
-            twin.entries.push_back(judge(group).committed_entry(index.value));
+            twin.entries.push_back(checker(group).committed_entry(index.value));
         twin.entries.append_range(log.entries);
     }
     const auto index_of = [](const raft::Stored& log) { return log.snapshot.index; };
@@ -115,7 +115,8 @@ bool Cluster::can_copy_world() {
         return false;
     for (std::uint32_t group = 0; group < groups_; ++group) {
         for (const Host& host : hosts_)
-            if (replica(host, group).members().since.value > judge(group).committed()) return false;
+            if (replica(host, group).members().since.value > checker(group).committed())
+                return false;
         // After restarts, members() may rest on a server that has missed a change.
         Servers latest = 0;
         for (const raft::Member& member : newest_replica(group).members().members)

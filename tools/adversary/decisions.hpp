@@ -13,7 +13,7 @@ struct Stage;
 /// because a broken promise ends the run.
 void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const events::Event& event);
 /// Adds a note if the event begins or ends a grant. Only the layer `embedded` needs this, because
-/// GrantJudge writes such notes in the other layers.
+/// GrantChecker writes such notes in the other layers.
 void tell_change_of_lock(Stage& stage, NodeId leader, const events::Event& event);
 
 }  // namespace lockstep::adversary

@@ -44,7 +44,7 @@ private:
         send_requests();
     }
     /// All servers that a client knows may have been replaced.
-    void on_calm() override {
+    void on_fault_free() override {
         for (User& user : users_.all) users_.receive(user, {{}, user.id, Message::Begin{roster()}});
     }
 
@@ -88,25 +88,27 @@ client::Config Embedded::config_for(NodeId id, Duration lease) const {
 /// Each life of an application chooses its own settings.
 User Embedded::new_user(std::size_t place) {
     const NodeId id = stage.caller_id(place);
-    Prng luck(hash_words(stage.settings.seed, hash_name("adversary/users"), ++lives_));
-    const auto times = [&luck](std::int64_t most) { return luck.between(std::int64_t{1}, most); };
+    Prng random(hash_words(stage.settings.seed, hash_name("adversary/users"), ++lives_));
+    const auto times = [&random](std::int64_t most) {
+        return random.between(std::int64_t{1}, most);
+    };
     client::Config config = config_for(id, stage.settings.ttl * (1 + times(4)) / 4);
-    config.renew_every = config.ttl / (luck.below(4) == 0 ? 3 * times(8) : 3);
+    config.renew_every = config.ttl / (random.below(4) == 0 ? 3 * times(8) : 3);
     config.retry_every = config.ttl / (8 * times(3));
     config.jitter_percent = times(50) - 1;
-    config.drift_bound.value *= luck.below(4) == 0 ? times(5) : 1;
-    config.margin = luck.below(2) == 0 ? Duration() : config.ttl / (20 * times(10));
+    config.drift_bound.value *= random.below(4) == 0 ? times(5) : 1;
+    config.margin = random.below(2) == 0 ? Duration() : config.ttl / (20 * times(10));
     config.hold_max = stage.settings.hold_max * (times(3) - 1);
-    config.requests_max = luck.below(4) == 0 ? 2 + luck.below(8) : config.requests_max;
-    config.renewals_kept = std::size_t{2} << luck.below(4);
+    config.requests_max = random.below(4) == 0 ? 2 + random.below(8) : config.requests_max;
+    config.renewals_kept = std::size_t{2} << random.below(4);
     config.counters_from = scenario::Age(stage.settings).counters(id, lives_);
-    const Ppm slow = luck.below(2) == 0 ? stage.settings.drift_bound : Ppm();
+    const Ppm slow = random.below(2) == 0 ? stage.settings.drift_bound : Ppm();
     const LocalTime reading = LocalTime() + scenario::Age(stage.settings).uptime(id, lives_);
     User user{id,
               stage.name(id),
-              std::make_unique<WireClient>(config, Prng(luck.next())),
+              std::make_unique<WireClient>(config, Prng(random.next())),
               {stage.now.time, reading, slow}};
-    if (luck.below(4) == 0) user.polls_every = config.ttl / (1 + times(4));
+    if (random.below(4) == 0) user.polls_every = config.ttl / (1 + times(4));
     return user;
 }
 

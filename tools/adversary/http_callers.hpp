@@ -3,7 +3,7 @@
 #include "core/node/routes.hpp"
 #include "core/raft/members.hpp"
 #include "scenarios/plan/moves.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/http_checker.hpp"
 #include "tools/adversary/stage.hpp"
 
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace lockstep::adversary {
 class HttpCallers {
 public:
     /// The callers aim better with what the judge knows.
-    HttpCallers(Stage& stage, const HttpJudge& judge);
+    HttpCallers(Stage& stage, const HttpChecker& checker);
 
     /// Returns std::nullopt for a move that is no call, or that has nothing to refer to yet.
     std::optional<HttpCall> draw(scenario::Move::Kind kind, Choices& choices);
@@ -50,7 +50,7 @@ private:
     std::string draw_page(std::string_view name, HttpCall& call, Choices& choices) const;
 
     Stage& stage_;
-    const HttpJudge& judge_;
+    const HttpChecker& judge_;
     const HttpCalls& calls_;
     /// So many of four acquires use a session. The seed draws it, because some bugs need many
     /// locks in one session, and others need many sessions.

@@ -1,7 +1,7 @@
 // Judges reads and watches: each shows a state that the lock had at some time of the call.
 #include "core/base/in_seconds.hpp"
 #include "tools/adversary/call_model.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/http_checker.hpp"
 
 #include <algorithm>
 
@@ -23,7 +23,7 @@ const Promise backup_misses_token{Lock2, "backup-misses-token", lockstep::kinds:
 
 namespace lockstep::adversary {
 
-void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
+void HttpChecker::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
     const CallModel& model = models_[shown.lock];
     const auto is_shown = [&](const CallModel::State& state) {
         const auto waiter = [this](const CallModel::Place& place) { return label_of(*place.call); };
@@ -31,7 +31,7 @@ void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
                (!shown.waiters || std::ranges::equal(*shown.waiters, state.queue, {}, {}, waiter));
     };
     // A watch makes no promise, because the leader may be taking back a grant that nobody knows.
-    GrantJudge& grants = grants_[group_of(shown.lock)];
+    GrantChecker& grants = grants_[group_of(shown.lock)];
     if (shown.token && call.verb != Verb::Watch)
         grants.name(stage_.caller_id(call.caller), shown.lock, shown.token);
     LOCKSTEP_PROMISE_WITH(
@@ -63,7 +63,7 @@ void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
                      span_in_seconds(acquire.at_least));
 }
 
-void HttpJudge::on_list(const HttpCall& call, const HttpAnswer& answer) {
+void HttpChecker::on_list(const HttpCall& call, const HttpAnswer& answer) {
     std::string last = call.after;
     for (const HttpAnswer::Lock& shown : answer.locks) {
         const std::string& name = name_of(shown.lock);
@@ -90,7 +90,7 @@ void HttpJudge::on_list(const HttpCall& call, const HttpAnswer& answer) {
     }
 }
 
-void HttpJudge::on_watch(const HttpCall& call, const HttpAnswer& answer) {
+void HttpChecker::on_watch(const HttpCall& call, const HttpAnswer& answer) {
     on_shown(call, answer.locks.front());
     const bool changed = answer.locks.front().token != call.token;
     LOCKSTEP_PROMISE(stage_, kinds::wait_lasts,
@@ -100,7 +100,7 @@ void HttpJudge::on_watch(const HttpCall& call, const HttpAnswer& answer) {
                      call.method, call.target);
 }
 
-void HttpJudge::on_backup(const HttpCall& call, const HttpAnswer& answer) {
+void HttpChecker::on_backup(const HttpCall& call, const HttpAnswer& answer) {
     for (std::size_t lock = 0; lock < models_.size(); ++lock)
         for (const Grant& grant : grants_[group_of(lock)].grants_of(lock))
             LOCKSTEP_PROMISE(stage_, kinds::backup_misses_token,

@@ -1,7 +1,7 @@
 // Judges refusals: the reason of each must have been true at some time of the call.
 #include "core/base/in_seconds.hpp"
-#include "tools/adversary/client_judge.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/client_checker.hpp"
+#include "tools/adversary/http_checker.hpp"
 #include "tools/adversary/scale.hpp"
 
 #include <algorithm>
@@ -23,7 +23,7 @@ const Promise healthy_cluster_serves{Live2, "healthy-cluster-serves",
 
 namespace lockstep::adversary {
 
-void HttpJudge::on_conflict(const HttpCall& call) {
+void HttpChecker::on_conflict(const HttpCall& call) {
     if (call.verb == Verb::Acquire) return on_taken(call);
     if (call.verb == Verb::RenewSession) {
         bool has_revoked_lock = false;
@@ -67,7 +67,7 @@ void HttpJudge::on_conflict(const HttpCall& call) {
                      caller_text(stage_, call), stage_.lock_text(call.lock), cite(call.token));
 }
 
-void HttpJudge::on_taken(const HttpCall& call) {
+void HttpChecker::on_taken(const HttpCall& call) {
     if (call.fate.hung_up || call.fate.stopped || (!call.session.empty() && is_over(call))) return;
     const auto states = models_[call.lock].since(call.fate.sent.step);
     LOCKSTEP_PROMISE(stage_, kinds::free_lock_refused,
@@ -97,7 +97,7 @@ void HttpJudge::on_taken(const HttpCall& call) {
 }
 
 /// A success of such a call fails the checks of its grant or session, as that of any stranger does.
-void HttpJudge::on_trespass(const HttpCall& call, const node::Response& response) {
+void HttpChecker::on_trespass(const HttpCall& call, const node::Response& response) {
     const Grant* grant = call.token ? find(call.lock, call.token) : nullptr;
     const Lease* lease = call.session.empty() ? nullptr : grants_.front().find(call.session_in(0));
     const bool is_own = grant != nullptr
@@ -110,7 +110,7 @@ void HttpJudge::on_trespass(const HttpCall& call, const node::Response& response
         call.method, call.target, label_of(call));
 }
 
-void HttpJudge::on_failure(const HttpCall& call) {
+void HttpChecker::on_failure(const HttpCall& call) {
     const auto& limits = stage_.settings.limits;
     if (call.fate.status == 429) {
         // Each call makes at most one session, wait or grant.
@@ -124,7 +124,7 @@ void HttpJudge::on_failure(const HttpCall& call) {
             return since && *since < call.fate.sent.step;
         };
         LOCKSTEP_PROMISE(stage_, kinds::limit_of_empty_table,
-                         !stage_.serves_calmly(call.fate.server, call.fate.sent.time) ||
+                         !stage_.serves_without_faults(call.fate.server, call.fate.sent.time) ||
                              !std::ranges::all_of(empty_since_, was_empty),
                          "{} {} is refused for a limit, although there was no session or lock "
                          "during the whole call",
@@ -155,7 +155,7 @@ void HttpJudge::on_failure(const HttpCall& call) {
     // Watches need to know the release of every member.
     const bool may_lack_release = call.fate.status == 501 && stage_.has_unstarted_member();
     LOCKSTEP_PROMISE(stage_, kinds::healthy_cluster_serves,
-                     !stage_.serves_calmly(call.fate.server, call.fate.sent.time) ||
+                     !stage_.serves_without_faults(call.fate.server, call.fate.sent.time) ||
                          call.fate.hung_up || may_lack_release || may_overload || may_be_partial,
                      "{} {} gets {}, although the cluster has been healthy during the whole call",
                      call.method, call.target, call.fate.status);

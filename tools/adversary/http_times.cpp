@@ -3,7 +3,7 @@
 // What a server can do by itself is judged on its own clock, whatever the faults are. What needs
 // the cluster is judged from the end of the last fault.
 #include "core/base/in_seconds.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/http_checker.hpp"
 
 #include <algorithm>
 
@@ -30,7 +30,7 @@ const Promise grant_overdue{
 
 namespace lockstep::adversary {
 
-void HttpJudge::check_times(NodeId server, const node::Node& node, LocalTime clock) {
+void HttpChecker::check_times(NodeId server, const node::Node& node, LocalTime clock) {
     Host& host = hosts_[server.value];
     if (stage_.now.time < host.next_look || node.wake_at() <= clock) return;
     host.next_look = stage_.now.time + stage_.soon() / 4;
@@ -38,14 +38,14 @@ void HttpJudge::check_times(NodeId server, const node::Node& node, LocalTime clo
     for (const std::size_t number : host.open) {
         const bool changes = calls_[number].changes_members();
         check_open(number, changes ? config.change_timeout : config.call_timeout, clock);
-        if (stage_.serves_calmly(server, stage_.now.time)) check_told(number);
+        if (stage_.serves_without_faults(server, stage_.now.time)) check_told(number);
     }
     for (std::size_t lock = 0; lock < models_.size(); ++lock)
-        if (stage_.is_calm() && node.server(group_of(lock)).replica().leads())
+        if (stage_.is_fault_free() && node.server(group_of(lock)).replica().leads())
             check_overdue(lock, server, clock);
 }
 
-void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock) {
+void HttpChecker::check_open(std::size_t number, Duration timeout, LocalTime clock) {
     const HttpCall& call = calls_[number];
     const HttpCall::Fate& fate = call.fate;
     const LocalTime timed_out = fate.arrived + timeout;
@@ -70,10 +70,10 @@ void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock
         stage_.lock_text(call.lock), cite(shown.token), cite_call(number + 1), cite(call.token));
 }
 
-void HttpJudge::check_told(std::size_t number) {
+void HttpChecker::check_told(std::size_t number) {
     const HttpCall& call = calls_[number];
     const CallModel& model = models_[call.lock];
-    const sim::SimTime from = std::max(call.fate.sent.time, stage_.calm_since);
+    const sim::SimTime from = std::max(call.fate.sent.time, stage_.fault_free_since);
     const Duration age = stage_.now.time - from;
     const bool waits = call.verb == Verb::Acquire || call.verb == Verb::Watch;
     if (call.changes_members() || age <= stage_.soon()) return;
@@ -102,7 +102,8 @@ void HttpJudge::check_told(std::size_t number) {
     // A fault may have lost the leader's wake-up. The waiter must still be told within a lease.
     const sim::SimTime since = old.base()->began.time;
     const Grant* grant = find(call.lock, model.now().token);
-    const bool may_be_lost = call.verb == Verb::Acquire && call.fate.sent.time < stage_.calm_since;
+    const bool may_be_lost =
+        call.verb == Verb::Acquire && call.fate.sent.time < stage_.fault_free_since;
     const Duration lease = grant == nullptr
                                ? stage_.settings.ttl * 3
                                : grants_[group_of(call.lock)].find(grant->session)->ttl;
@@ -117,7 +118,7 @@ void HttpJudge::check_told(std::size_t number) {
         span_in_seconds(stage_.now.time - std::max(from, since)));
 }
 
-bool HttpJudge::may_renew(const HttpCall& call, const Grant& grant) const {
+bool HttpChecker::may_renew(const HttpCall& call, const Grant& grant) const {
     if (!speaks_for(stage_, call, grant.label) || call.contradicts_itself) return false;
     const std::uint32_t group = group_of(grant.lock);
     if (call.verb == Verb::Renew) {
@@ -135,8 +136,8 @@ bool HttpJudge::may_renew(const HttpCall& call, const Grant& grant) const {
 }
 
 /// `revocation` is the call that should have ended the grant by `due`, or null.
-Clue HttpJudge::clue_of_overdue(const Grant& grant, const HttpCall* revocation,
-                                bool has_minimum_time, sim::SimTime due) const {
+Clue HttpChecker::clue_of_overdue(const Grant& grant, const HttpCall* revocation,
+                                  bool has_minimum_time, sim::SimTime due) const {
     const Duration lease = grants_[group_of(grant.lock)].find(grant.session)->ttl;
     Clue clue{fmt::format("The log granted it at {}, in session {}, with a lease of {}.",
                           time_text(grant.began.time), cite(grant.session), span_in_seconds(lease)),
@@ -151,9 +152,9 @@ Clue HttpJudge::clue_of_overdue(const Grant& grant, const HttpCall* revocation,
                                   last == revocation ? "revoked" : "last renewed",
                                   time_text(clue.decided.time), cite_call(last->fate.number));
     }
-    if (stage_.calm_since > clue.decided.time)
-        clue.facts +=
-            fmt::format(" The cluster has been healthy since {}.", time_text(stage_.calm_since));
+    if (stage_.fault_free_since > clue.decided.time)
+        clue.facts += fmt::format(" The cluster has been healthy since {}.",
+                                  time_text(stage_.fault_free_since));
     clue.facts += fmt::format(" So it should have ended by {}{}.", time_text(due),
                               has_minimum_time ? ", after the minimum times of its session" : "");
     // Such a call must not keep the other locks of its session.
@@ -165,15 +166,16 @@ Clue HttpJudge::clue_of_overdue(const Grant& grant, const HttpCall* revocation,
     return clue;
 }
 
-void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) {
+void HttpChecker::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) {
     const CallModel::State& state = models_[lock].now();
     const sim::SimTime now = stage_.now.time;
     const Grant* grant = find(lock, state.token);
-    const GrantJudge& grants = grants_[group_of(lock)];
+    const GrantChecker& grants = grants_[group_of(lock)];
     if (grant == nullptr) {
         if (!state.taken) return;
         const Grant& last = grants.grants_of(lock).back();
-        const sim::SimTime from = std::max(last.ended.value_or(stage_.now).time, stage_.calm_since);
+        const sim::SimTime from =
+            std::max(last.ended.value_or(stage_.now).time, stage_.fault_free_since);
         LOCKSTEP_PROMISE_WITH(stage_, kinds::ended_late, now <= from + last.delay + stage_.soon(),
                               Clue({fmt::format("It should last {}, after the expiry of token {}.",
                                                 span_in_seconds(last.delay), cite(last.token)),
@@ -183,7 +185,7 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
         return;
     }
     const Duration lease = grants.find(grant->session)->ttl;
-    sim::SimTime due = std::max(grant->began.time, stage_.calm_since) + lease;
+    sim::SimTime due = std::max(grant->began.time, stage_.fault_free_since) + lease;
     sim::SimTime revoked = sim::SimTime::never();
     const HttpCall* revocation = nullptr;
     for (const HttpCall& call : calls_) {
@@ -192,7 +194,7 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
             call.end().value_or(fate.arrived == LocalTime() ? fate.sent : stage_.now).time;
         if (end + lease > due && may_renew(call, *grant)) due = end + lease;
         if (call.lock == lock && fate.revoked == grant->token) {
-            revoked = std::min(revoked, std::max(end, stage_.calm_since) + lease);
+            revoked = std::min(revoked, std::max(end, stage_.fault_free_since) + lease);
             if (revocation == nullptr) revocation = &call;
         }
     }
@@ -218,7 +220,7 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
         grant->label, stage_.lock_text(lock), cite(grant->token), span_in_seconds(now - due));
 }
 
-bool HttpJudge::is_idle() const {
+bool HttpChecker::is_idle() const {
     const auto has_work = [&](const Host& host) {
         return std::ranges::any_of(host.open, [&](std::size_t number) {
             const HttpCall& call = calls_[number];
@@ -226,8 +228,8 @@ bool HttpJudge::is_idle() const {
         });
     };
     const auto is_taken = [](const CallModel& model) { return model.now().taken; };
-    const auto has_promised = [&](const GrantJudge& judge) {
-        return judge.promised_until() > stage_.now.time;
+    const auto has_promised = [&](const GrantChecker& checker) {
+        return checker.promised_until() > stage_.now.time;
     };
     return std::ranges::none_of(hosts_, has_work) && std::ranges::none_of(models_, is_taken) &&
            std::ranges::none_of(grants_, has_promised);

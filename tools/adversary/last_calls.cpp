@@ -40,10 +40,10 @@ void Nodes::try_backup() {
     call_any_member(callers_->draw_backup(choices), choices);
 }
 
-/// Whatever has happened before, a healthy cluster must answer a list of all locks. The HttpJudge
+/// Whatever has happened before, a healthy cluster must answer a list of all locks. The HttpChecker
 /// demands that of each call, but the moves may have made no read after the last fault.
 void Nodes::read_all(Choices& choices) {
-    run_for(stage.settings.election_max * 2, [this] { return stage.is_calm(); });
+    run_for(stage.settings.election_max * 2, [this] { return stage.is_fault_free(); });
     call_any_member(HttpCall{.verb = Verb::List, .method = "GET", .target = "/locks"}, choices);
 }
 

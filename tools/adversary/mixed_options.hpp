@@ -16,7 +16,7 @@ inline constexpr world::Setting<bool> mixed_options{
 
 /// Does nothing without `mixed_options`. No limit on holds gets shorter than the scenario's, and
 /// no timeout longer.
-void mix_options(server::Config& config, const Stage& stage, Prng luck);
+void mix_options(server::Config& config, const Stage& stage, Prng random);
 
 /// No server has a lock delay outside of these two.
 Duration shortest_lock_delay(const scenario::Resolved& settings);

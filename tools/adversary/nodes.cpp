@@ -4,7 +4,7 @@
 #include "core/node/ask.hpp"
 #include "properties/audit/backup_audit.hpp"
 #include "tools/adversary/futures/http_processes.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/http_checker.hpp"
 #include "tools/adversary/mixed_options.hpp"
 #include "tools/adversary/scale.hpp"
 #include "tools/adversary/sent_kinds.hpp"
@@ -29,12 +29,12 @@ Nodes::Nodes(Stage& run)
     reader_.groups = groups();
 }
 
-HttpJudge& Nodes::http() {
+HttpChecker& Nodes::http() {
     if (http_) return *http_;
-    std::vector<const RaftJudge*> logs;
+    std::vector<const RaftChecker*> logs;
     logs.reserve(groups());
-    for (std::uint32_t group = 0; group < groups(); ++group) logs.push_back(&judge(group));
-    http_ = std::make_unique<HttpJudge>(stage, std::move(logs));
+    for (std::uint32_t group = 0; group < groups(); ++group) logs.push_back(&checker(group));
+    http_ = std::make_unique<HttpChecker>(stage, std::move(logs));
     callers_ = std::make_unique<HttpCallers>(stage, *http_);
     return *http_;
 }
@@ -82,8 +82,8 @@ void Nodes::reset_link(Host& host, NodeId peer) {
     collect(host);
 }
 
-void Nodes::change(const raft::Change& asked, Host& leader, Choices& choices) {
-    take_call(leader, http().on_sent(callers_->draw(asked, choices), leader.id));
+void Nodes::change(const raft::Change& requested, Host& leader, Choices& choices) {
+    take_call(leader, http().on_sent(callers_->draw(requested, choices), leader.id));
 }
 
 void Nodes::act(Move::Kind kind, Host& host, Choices& choices) {
@@ -175,7 +175,8 @@ void Nodes::collect(Host& host) {
     http().check_times(host.id, node, host.clock);
 }
 
-/// Judges each confirmation, as the layer `server` does. HttpJudge demands one behind each answer.
+/// Judges each confirmation, as the layer `server` does. HttpChecker demands one behind each
+/// answer.
 void Nodes::check_renewals(const Host& host) {
     auto& renewals = programs_[host.id.value - 1].renewals;
     for (const auto& [group, event] : effects_.reports) {
@@ -184,10 +185,10 @@ void Nodes::check_renewals(const Host& host) {
                                                may_confirm_later(node_of(host).server(group))};
         const auto* answered = std::get_if<events::RenewalAnswered>(&event);
         if (answered == nullptr) continue;
-        if (const auto asked = renewals.extract({group, answered->sending})) {
-            const auto [step, is_held_back] = asked.mapped();
-            judge(group).check_confirmation(host.id, step, step < stage.now.step && !is_held_back,
-                                            "renews a lease");
+        if (const auto requested = renewals.extract({group, answered->sending})) {
+            const auto [step, is_held_back] = requested.mapped();
+            checker(group).check_confirmation(host.id, step, step < stage.now.step && !is_held_back,
+                                              "renews a lease");
         }
     }
 }
@@ -230,8 +231,8 @@ void Nodes::check_backup(const Host& host, const HttpCall& call, const HttpAnswe
         audit::check_backup_covers(answer.lease_max, own.ttl_max, own.lock_delay);
         // Whichever server leads then chooses the delay after a lease.
         audit::check_backup_covers(answer.lease_max, longest, shortest_lock_delay(stage.settings));
-    } catch (const audit::Objection& objection) {
-        stage.note_violation(objection.kind(), objection.what());
+    } catch (const audit::AuditViolation& violation) {
+        stage.note_violation(violation.kind(), violation.what());
     }
 }
 
@@ -241,7 +242,7 @@ void Nodes::post(const Host& host, node::Effects::Frame frame) {
     LOCKSTEP_PROMISE(stage, kinds::frame_unreadable, letter, "n{} cannot read a frame of n{}: {}",
                      frame.to.value, host.id.value, letter.error().message);
     node::Content& content = letter.value().content;
-    judge_sent(*this, host.id, frame.to, content);
+    check_sent(*this, host.id, frame.to, content);
     Packet packet{.from = host.id, .to = frame.to, .group = letter.value().group};
     packet.frame = std::move(frame.bytes);
     if (auto* message = std::get_if<raft::Message>(&content)) packet.message = std::move(*message);

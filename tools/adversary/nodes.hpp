@@ -3,7 +3,7 @@
 #include "core/node/node.hpp"
 #include "tools/adversary/cluster.hpp"
 #include "tools/adversary/http_callers.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/http_checker.hpp"
 
 #include <cstdint>
 #include <map>
@@ -25,8 +25,8 @@ public:
     explicit Nodes(Stage& run);
 
 protected:
-    HttpJudge& http();
-    /// The call with this number of the HttpJudge reaches its server.
+    HttpChecker& http();
+    /// The call with this number of the HttpChecker reaches its server.
     void take_call(Host& host, std::size_t number);
     /// Does nothing unless the call is open at this life of the server.
     void hang_up(Host& host, std::size_t number);
@@ -67,7 +67,7 @@ private:
     void tick(Host& host) override;
     void persisted(Host& host, std::uint32_t group, PersistId id) override;
     void reset_link(Host& host, NodeId peer) override;
-    void change(const raft::Change& asked, Host& leader, Choices& choices) override;
+    void change(const raft::Change& requested, Host& leader, Choices& choices) override;
     bool repeats_messages() const override { return false; }
     bool is_stopping(const Host& host) const override {
         return programs_[host.id.value - 1].stopping;
@@ -95,7 +95,7 @@ private:
     std::vector<raft::Persist> writes_;
     node::Config reader_;  ///< opens frames for the judges
     // Both exist from the start of the first server, because they need the judges of the groups.
-    std::unique_ptr<HttpJudge> http_;
+    std::unique_ptr<HttpChecker> http_;
     std::unique_ptr<HttpCallers> callers_;
 };
 

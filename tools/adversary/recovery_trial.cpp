@@ -1,6 +1,6 @@
 #include "tools/adversary/recovery_trial.hpp"
 
-#include "tools/adversary/raft_judge.hpp"
+#include "tools/adversary/raft_checker.hpp"
 
 #include <algorithm>
 #include <array>

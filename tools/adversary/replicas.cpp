@@ -1,6 +1,6 @@
 // The layer `raft`: bare replicas, whose commands and snapshots are arbitrary bytes.
 #include "tools/adversary/cluster.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/http_checker.hpp"
 #include "tools/adversary/recovery_trial.hpp"
 
 #include <algorithm>
@@ -63,7 +63,7 @@ private:
         step(host, raft::Persisted{id});
     }
     void reset_link(Host& host, NodeId peer) override { step(host, raft::LinkReset{peer}); }
-    void change(const raft::Change& asked, Host& leader, Choices& choices) override;
+    void change(const raft::Change& requested, Host& leader, Choices& choices) override;
     void act(Move::Kind kind, Host& host, Choices& choices) override;
     void check_leftovers() override;
 
@@ -86,11 +86,11 @@ void Replicas::start(Host& host, std::vector<raft::Stored> logs) {
     collect(host);
 }
 
-void Replicas::change(const raft::Change& asked, Host& leader, Choices& /*choices*/) {
-    if (asked.kind == events::ChangeKind::Transfer)
-        replica_of(leader).transfer(asked.server, leader.clock, effects_);
+void Replicas::change(const raft::Change& requested, Host& leader, Choices& /*choices*/) {
+    if (requested.kind == events::ChangeKind::Transfer)
+        replica_of(leader).transfer(requested.server, leader.clock, effects_);
     else
-        replica_of(leader).change(asked, leader.clock, effects_);
+        replica_of(leader).change(requested, leader.clock, effects_);
     collect(leader);
 }
 
@@ -103,7 +103,7 @@ void Replicas::act(Move::Kind kind, Host& host, Choices& choices) {
             stage.tell(host.id, "appends entry {}", index->value);
     } else if (kind == Move::Kind::Confirm) {
         stage.tell(host.id, "is asked whether it still leads");
-        questions_.push_back({step, judge(0).committed()});
+        questions_.push_back({step, checker(0).committed()});
         own.confirm(questions_.size() - 1, host.clock, effects_);
     } else if (kind == Move::Kind::Compact) {
         const LogIndex applied = programs_[host.id.value - 1].applied;
@@ -134,8 +134,8 @@ void Replicas::collect(Host& host) {
     for (const raft::Entry& entry : effects_.committed) {
         applied = applied.next();
         LOCKSTEP_PROMISE(stage, kinds::applied_out_of_order,
-                         entry.index == applied && applied.value <= judge(0).committed() &&
-                             entry.command == judge(0).committed_entry(applied.value).command,
+                         entry.index == applied && applied.value <= checker(0).committed() &&
+                             entry.command == checker(0).committed_entry(applied.value).command,
                          "n{} applies an entry {}; expected the committed entry {}", host.id.value,
                          cite(entry.index), cite(applied));
     }
@@ -157,13 +157,13 @@ void Replicas::restore(const Host& host, const raft::Snapshot& snapshot) {
 }
 
 void Replicas::check_confirmation(const Host& host, const raft::Confirmation& answer) {
-    const Question& asked = questions_.at(answer.context);
-    const bool has_waited = stage.now.step > asked.step + 1;
-    judge(0).check_confirmation(host.id, asked.step, has_waited, "confirms that it leads");
+    const Question& requested = questions_.at(answer.context);
+    const bool has_waited = stage.now.step > requested.step + 1;
+    checker(0).check_confirmation(host.id, requested.step, has_waited, "confirms that it leads");
     LOCKSTEP_PROMISE(
-        stage, kinds::read_misses_commit, answer.read_index.value >= asked.committed,
+        stage, kinds::read_misses_commit, answer.read_index.value >= requested.committed,
         "n{} allows a read at entry {}, but entry {} was committed before the question",
-        host.id.value, cite(answer.read_index), asked.committed);
+        host.id.value, cite(answer.read_index), requested.committed);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // Judges what a replica claims in a message or a confirmation, when it leaves the replica.
-#include "tools/adversary/raft_judge.hpp"
+#include "tools/adversary/raft_checker.hpp"
 
 #include <algorithm>
 #include <string>
@@ -41,7 +41,7 @@ const Promise confirmed_without_leading{Quorum1, "confirmed-without-leading",
 namespace lockstep::adversary {
 
 /// The voters judge the offered log. It must be the log with which the candidate can win.
-void RaftJudge::check_candidacy(NodeId from, const raft::VoteRequest& request) {
+void RaftChecker::check_candidacy(NodeId from, const raft::VoteRequest& request) {
     if (request.pre) return;  // it elects nobody
     const std::pair offered(request.last_term, request.last_index);
     const Seen& own = seen(from);
@@ -64,31 +64,31 @@ void RaftJudge::check_candidacy(NodeId from, const raft::VoteRequest& request) {
                      from.value, request.term.value, stage_.in_shard(group_), offered.second.value);
 }
 
-void RaftJudge::check_vote(NodeId from, NodeId to, const raft::VoteReply& vote) {
+void RaftChecker::check_vote(NodeId from, NodeId to, const raft::VoteReply& vote) {
     const char* what = vote.pre ? "pre-vote" : "vote";
     if (stage_.tells())
         stage_.tell(vote.pre ? NoteKind::Plain : NoteKind::Vote, from,
                     "gives n{} its {} for term {}{}", cite(to), what, cite(vote.term),
                     stage_.in_shard(group_));
-    const auto asked = seen(from).candidacies.find({to, vote.term, vote.pre});
+    const auto requested = seen(from).candidacies.find({to, vote.term, vote.pre});
     const auto clue = [&] {
-        const Candidacy& logs = asked->second;
+        const Candidacy& logs = requested->second;
         return Clue{
             fmt::format("The candidate's log ends with entry {} of term {}, and the voter's "
                         "with entry {} of term {}.",
                         logs.offered.second.value, logs.offered.first.value, logs.own.second.value,
                         logs.own.first.value)};
     };
-    LOCKSTEP_PROMISE_WITH(stage_,
-                          vote.pre ? kinds::pre_vote_for_older_log : kinds::vote_for_older_log,
-                          asked == seen(from).candidacies.end() || asked->second.deserves, clue(),
-                          "n{} gives n{} its {} for term {}{}, although its own log is newer",
-                          from.value, to.value, what, vote.term.value, stage_.in_shard(group_));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, vote.pre ? kinds::pre_vote_for_older_log : kinds::vote_for_older_log,
+        requested == seen(from).candidacies.end() || requested->second.deserves, clue(),
+        "n{} gives n{} its {} for term {}{}, although its own log is newer", from.value, to.value,
+        what, vote.term.value, stage_.in_shard(group_));
     if (!vote.pre) on_vote(from, {vote.term, to});
 }
 
 /// A wrong `prev_term` is left to check_log(): it does harm only if the follower has that term.
-void RaftJudge::check_append(NodeId from, const raft::AppendRequest& request) {
+void RaftChecker::check_append(NodeId from, const raft::AppendRequest& request) {
     const ByIndex<const Made*>& log = reign(request.term).log;
     for (const raft::Entry& entry : request.entries) {
         const raft::Entry* made =
@@ -103,7 +103,7 @@ void RaftJudge::check_append(NodeId from, const raft::AppendRequest& request) {
                      request.commit.value, stage_.in_shard(group_), committed());
 }
 
-void RaftJudge::check_snapshot(NodeId from, const raft::Snapshot& snapshot) {
+void RaftChecker::check_snapshot(NodeId from, const raft::Snapshot& snapshot) {
     const std::uint64_t index = snapshot.index.value;
     LOCKSTEP_PROMISE(stage_, kinds::sends_uncommitted,
                      index <= committed() && committed_entry(index).term == snapshot.term,
@@ -111,7 +111,7 @@ void RaftJudge::check_snapshot(NodeId from, const raft::Snapshot& snapshot) {
                      from.value, index, snapshot.term.value, stage_.in_shard(group_));
 }
 
-void RaftJudge::check_acknowledgement(NodeId from, NodeId to, Term term, LogIndex index) {
+void RaftChecker::check_acknowledgement(NodeId from, NodeId to, Term term, LogIndex index) {
     const std::pair acknowledged(term, index);
     if (!index || acknowledged <= seen(from).acknowledged) return;
     if (stage_.tells())
@@ -122,14 +122,14 @@ void RaftJudge::check_acknowledgement(NodeId from, NodeId to, Term term, LogInde
     check_disk(from);
 }
 
-void RaftJudge::check_confirmation(NodeId id, std::uint64_t asked, bool has_waited,
-                                   std::string_view deed) {
+void RaftChecker::check_confirmation(NodeId id, std::uint64_t requested, bool has_waited,
+                                     std::string_view deed) {
     const Seen& own = seen(id);
     // One step may answer first, and then step down.
     const Term term = own.led == own.term_before ? own.led : own.term;
     const auto successor =
         std::find_if(reigns_.upper_bound(term.value), reigns_.end(), [&](const auto& later) {
-            return later.second.leader && later.second.elected.step < asked;
+            return later.second.leader && later.second.elected.step < requested;
         });
     const char* of_clocks =
         has_waited || stage_.relies_on_clocks()
@@ -147,10 +147,10 @@ void RaftJudge::check_confirmation(NodeId id, std::uint64_t asked, bool has_wait
                      "n{} {}, but does not lead its term {}{}", id.value, deed, term.value,
                      stage_.in_shard(group_));
     LOCKSTEP_PROMISE(stage_, kinds::confirmed_without_majority,
-                     !has_waited || term != own.led || is_confirmed(id, asked),
+                     !has_waited || term != own.led || is_confirmed(id, requested),
                      "n{} {}{}, but no majority has answered it since the question", id.value, deed,
                      stage_.in_shard(group_));
-    confirmed_ = std::max(confirmed_, asked);
+    confirmed_ = std::max(confirmed_, requested);
 }
 
 }  // namespace lockstep::adversary

@@ -13,25 +13,25 @@ namespace lockstep::adversary {
 /// The table of all that a server sends. Each row calls its check, or says why this kind promises
 /// nothing. A kind without a row does not compile.
 inline constexpr Overloaded sent_kinds{
-    // Between replicas. RaftJudge has these checks.
-    [](auto& judge, NodeId from, NodeId, const raft::VoteRequest& sent) {
-        judge.check_candidacy(from, sent);
+    // Between replicas. RaftChecker has these checks.
+    [](auto& checker, NodeId from, NodeId, const raft::VoteRequest& sent) {
+        checker.check_candidacy(from, sent);
     },
-    [](auto& judge, NodeId from, NodeId to, const raft::VoteReply& sent) {
-        if (sent.granted) judge.check_vote(from, to, sent);  // a refusal binds nobody
+    [](auto& checker, NodeId from, NodeId to, const raft::VoteReply& sent) {
+        if (sent.granted) checker.check_vote(from, to, sent);  // a refusal binds nobody
     },
-    [](auto& judge, NodeId from, NodeId, const raft::AppendRequest& sent) {
-        judge.check_append(from, sent);
+    [](auto& checker, NodeId from, NodeId, const raft::AppendRequest& sent) {
+        checker.check_append(from, sent);
     },
-    [](auto& judge, NodeId from, NodeId to, const raft::AppendReply& sent) {
+    [](auto& checker, NodeId from, NodeId to, const raft::AppendReply& sent) {
         // A conflict only hints where the leader should try next.
-        if (sent.success) judge.check_acknowledgement(from, to, sent.term, sent.index);
+        if (sent.success) checker.check_acknowledgement(from, to, sent.term, sent.index);
     },
-    [](auto& judge, NodeId from, NodeId, const raft::SnapshotRequest& sent) {
-        judge.check_snapshot(from, sent.snapshot);
+    [](auto& checker, NodeId from, NodeId, const raft::SnapshotRequest& sent) {
+        checker.check_snapshot(from, sent.snapshot);
     },
-    [](auto& judge, NodeId from, NodeId to, const raft::SnapshotReply& sent) {
-        judge.check_acknowledgement(from, to, sent.term, sent.index);
+    [](auto& checker, NodeId from, NodeId to, const raft::SnapshotReply& sent) {
+        checker.check_acknowledgement(from, to, sent.term, sent.index);
     },
 
     // From a lock server to a caller. The layer `server` has these checks.
@@ -52,7 +52,7 @@ inline constexpr Overloaded sent_kinds{
     // Between the servers of lockstepd, beside the messages of their replicas.
     // A question, which the leader decides.
     [](auto&, NodeId, NodeId, const node::Ask&) {},
-    // Nobody relies on it until it has become an answer over HTTP, and HttpJudge checks each of
+    // Nobody relies on it until it has become an answer over HTTP, and HttpChecker checks each of
     // those. The confirmation behind it has been judged by its events.
     [](auto&, NodeId, NodeId, const node::Reply&) {},
     // It only makes the receiver ask again.
@@ -61,9 +61,9 @@ inline constexpr Overloaded sent_kinds{
     [](auto&, NodeId, NodeId, const std::same_as<raft::Message> auto&) {},
 };
 
-template <class Judge, class... Kinds>
-void judge_sent(Judge& judge, NodeId from, NodeId to, const std::variant<Kinds...>& sent) {
-    std::visit([&](const auto& kind) { sent_kinds(judge, from, to, kind); }, sent);
+template <class Checker, class... Kinds>
+void check_sent(Checker& checker, NodeId from, NodeId to, const std::variant<Kinds...>& sent) {
+    std::visit([&](const auto& kind) { sent_kinds(checker, from, to, kind); }, sent);
 }
 
 }  // namespace lockstep::adversary

@@ -47,8 +47,8 @@ private:
         step(host, server::Persisted{id});
     }
     void reset_link(Host& host, NodeId peer) override { step(host, server::LinkReset{peer}); }
-    void change(const raft::Change& asked, Host& leader, Choices& /*choices*/) override {
-        server_of(leader).change(asked, leader.clock, effects);
+    void change(const raft::Change& requested, Host& leader, Choices& /*choices*/) override {
+        server_of(leader).change(requested, leader.clock, effects);
         collect(leader);
     }
 

@@ -2,8 +2,8 @@
 // time, also again and much later.
 #include "core/base/overloaded.hpp"
 #include "core/wire/codec.hpp"
-#include "tools/adversary/grant_judge.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/grant_checker.hpp"
+#include "tools/adversary/http_checker.hpp"
 #include "tools/adversary/sent_kinds.hpp"
 #include "tools/adversary/server_cluster.hpp"
 
@@ -55,7 +55,7 @@ private:
 
     void on_step(Host& host) override;
     void on_reply(NodeId server, NodeId caller, const wire::Reply& reply) override {
-        judge_sent(*this, server, caller, reply);
+        check_sent(*this, server, caller, reply);
     }
     void act(Move::Kind kind, Host& host, Choices& choices) override;
     bool is_idle() const override {
@@ -81,7 +81,7 @@ private:
     void on_grant(NodeId caller, SessionId session, const wire::HeldGrant& told);
     void on_session_over(NodeId caller, SessionId session);
 
-    GrantJudge grants_;
+    GrantChecker grants_;
     std::vector<Session> sessions_;
     std::vector<Held> held_;
     std::vector<Sent> sent_;
@@ -161,15 +161,15 @@ Consent LockServers::consent_to(const Grant& grant) const {
         },
         [](const auto&) { return false; }};
     const Lease* lease = grants_.find(grant.session);
-    const bool asked =
+    const bool requested =
         lease != nullptr && std::ranges::any_of(sent_, [&](const Sent& sent) {
             return sent.caller == lease->client && std::visit(means_it, sent.request);
         });
-    return asked ? Consent::AtOnce : Consent::None;
+    return requested ? Consent::AtOnce : Consent::None;
 }
 
 void LockServers::on_step(Host& host) {
-    grants_.follow(judge(0), host.id, server_of(host).table());
+    grants_.follow(checker(0), host.id, server_of(host).table());
     if (may_confirm_later(server_of(host)))
         for (const events::Event& event : effects.events)
             if (const auto* received = std::get_if<events::RenewalReceived>(&event))
@@ -191,7 +191,7 @@ void LockServers::check_renewal(NodeId server, NodeId caller, const wire::KeepAl
     on_renewed(caller, reply);
 }
 
-/// The other results give the caller nothing to rely on. GrantJudge compares the table that makes
+/// The other results give the caller nothing to rely on. GrantChecker compares the table that makes
 /// them with a model.
 void LockServers::check_result(NodeId caller, const wire::RequestReply& reply) {
     if (reply.status == AnswerStatus::SessionOver) on_session_over(caller, reply.session);
@@ -233,7 +233,7 @@ void LockServers::on_lease(NodeId server, NodeId caller, SessionId session, Send
     };
     const bool has_waited =
         std::ranges::none_of(effects.events, is_receipt) && !held_back_.contains(sending);
-    judge(0).check_confirmation(server, sent.step, has_waited, "gives a session a full lease");
+    checker(0).check_confirmation(server, sent.step, has_waited, "gives a session a full lease");
     LOCKSTEP_PROMISE(stage, kinds::names_ended_grant, !lease.ended || lease.ended->step > sent.step,
                      "{} gets a lease for session {}, which had ended before the request",
                      stage.name(caller), cite(session));

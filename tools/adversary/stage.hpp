@@ -108,7 +108,7 @@ struct Stage {
     properties::LedgerPage& page = recorder.page();
     /// From then on, no fault has an effect: each group has a leader that keeps all members up to
     /// date, and timers fire when they are due. It may be in the future, or never.
-    sim::SimTime calm_since = sim::SimTime::never();
+    sim::SimTime fault_free_since = sim::SimTime::never();
     Servers members = 0;                   ///< of all groups, while it is calm
     std::optional<std::size_t> subject{};  ///< if set, the next call is about this lock
     bool has_had_fault = false;
@@ -133,10 +133,10 @@ struct Stage {
         return design != nullptr && design->relies_on_clocks();
     }
 
-    bool is_calm() const { return calm_since <= now.time; }
+    bool is_fault_free() const { return fault_free_since <= now.time; }
     /// True if the server has been a member of a calm cluster since that time.
-    bool serves_calmly(NodeId server, sim::SimTime since) const {
-        return calm_since <= since && (members & only(server)) != 0;
+    bool serves_without_faults(NodeId server, sim::SimTime since) const {
+        return fault_free_since <= since && (members & only(server)) != 0;
     }
     /// True if a member was added that never started. Its id is above those of the hosts.
     bool has_unstarted_member() const {

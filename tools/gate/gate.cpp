@@ -159,12 +159,13 @@ std::vector<std::string> own_doubts(const GateReport& report) {
     }
     for (const harness::Tally& mixed :
          std::span(report.all.tallies).subspan(report.own_scenarios()))
-        if (const auto doubt = harness::progress_doubt(mixed.exercise(), mixed.demands());
+        if (const auto doubt =
+                harness::why_progress_is_inconclusive(mixed.exercise(), mixed.demands());
             !doubt.empty())
             all.push_back(mixed.scenario() + ": " + doubt);
     if (std::string doubt = doubt_about_upgrades(report); !doubt.empty())
         all.push_back(std::move(doubt));
-    if (judges_probes(report)) all.append_range(doubts_about_probes(report.probes));
+    if (judges_probes(report)) all.append_range(unreached_probes(report.probes));
     for (const Minimum& minimum : report.minimums)
         if (!minimum.met()) all.push_back(missed_text(minimum));
     return all;
@@ -350,7 +351,8 @@ harness::OverallVerdict verdict_of(const GateReport& report) {
                         one.file);
     verdict.add_each(harness::Status::Undecided, too_little(report));
     for (std::size_t i = 0; i < report.all.tallies.size(); ++i) {
-        harness::OverallVerdict doubts = harness::doubts_of_runs(report.all.tallies[i], or_accept);
+        harness::OverallVerdict doubts =
+            harness::why_runs_are_inconclusive(report.all.tallies[i], or_accept);
         for (const auto& [doubt, entry] : report.accepted_doubts)
             if (doubt.first == i) doubts.accept(doubt.second);
         verdict.merge(doubts, report.all.tallies[i].scenario() + ": ");

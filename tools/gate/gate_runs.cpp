@@ -69,7 +69,7 @@ using TimedRun = harness::JobResult<RunCost>;
 TimedRun timed_run(const scenario::Scenario& scenario, std::uint64_t seed) {
     const std::clock_t before = std::clock();
     const ProbeWatch probes;
-    harness::Outcome outcome = harness::judged_run(scenario, seed);
+    harness::Outcome outcome = harness::checked_run(scenario, seed);
     const std::int64_t time = std::int64_t{std::clock() - before} * 1'000'000 / CLOCKS_PER_SEC;
     return {RunCost{time, probes.reached()}, std::move(outcome)};
 }

@@ -76,7 +76,7 @@ public:
         }
         add_assumptions(has_passed);
         lines_.push_back(harness::excused_line(tallies_));
-        if (has_passed) lines_.append_range(harness::not_judged_lines(tallies_, false));
+        if (has_passed) lines_.append_range(harness::not_checked_lines(tallies_, false));
     }
 
 private:
@@ -176,10 +176,10 @@ std::vector<harness::ResultLine> verdict_lines(const GateReport& report) {
                                  "the failure is known or pre-existing",
                              text::Tone::Warn});
     }
-    for (const auto& [doubt, entry] : report.accepted_doubts)
+    for (const auto& [inconclusive_reason, entry] : report.accepted_doubts)
         lines.push_back({"known",
                          fmt::format("{} was violated under settings that may be too tight ({})",
-                                     doubt.second, entry),
+                                     inconclusive_reason.second, entry),
                          text::Tone::Warn});
     for (const std::string& statement : report.design)
         lines.push_back({"design", statement, text::Tone::Warn});

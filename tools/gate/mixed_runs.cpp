@@ -139,7 +139,7 @@ private:
                         return find_known(entries, {difference.id, difference.kind}) != nullptr;
                     };
                 VersionMeter meter(harness::resolve(result_.scenarios[subject], seed));
-                harness::Outcome outcome = harness::judged_run(
+                harness::Outcome outcome = harness::checked_run(
                     result_.scenarios[subject], seed,
                     {.observer = &meter, .is_known_difference = is_known_difference});
                 return harness::JobResult<VersionMeter::Course>{meter.course(), std::move(outcome)};
@@ -184,7 +184,7 @@ private:
         std::optional<harness::Outcome> failed;
         harness::explore(
             explore_plan(seed, 1),
-            [&](std::size_t, std::uint64_t) { return harness::judged_run(scenario, seed); },
+            [&](std::size_t, std::uint64_t) { return harness::checked_run(scenario, seed); },
             [&](std::size_t, const harness::Outcome& outcome) {
                 if (!repro::fingerprints(outcome).empty()) failed = outcome;
             },

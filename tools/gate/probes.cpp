@@ -60,7 +60,7 @@ std::vector<harness::ResultLine> probe_lines(const std::vector<harness::Probe>& 
     return lines;
 }
 
-std::vector<std::string> doubts_about_probes(const std::vector<harness::Probe>& probes) {
+std::vector<std::string> unreached_probes(const std::vector<harness::Probe>& probes) {
     std::vector<std::string> all;
     for (const harness::Probe& probe : probes)
         if (probe.is_new && probe.runs == 0)

@@ -42,6 +42,6 @@ void mark_new_probes(std::vector<harness::Probe>& probes, const std::vector<NewP
 std::vector<harness::ResultLine> probe_lines(const std::vector<harness::Probe>& probes,
                                              bool names_unreached);
 /// Returns a sentence for each new probe that no run has reached.
-std::vector<std::string> doubts_about_probes(const std::vector<harness::Probe>& probes);
+std::vector<std::string> unreached_probes(const std::vector<harness::Probe>& probes);
 
 }  // namespace lockstep::gate

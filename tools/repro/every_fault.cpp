@@ -84,7 +84,7 @@ void name_in_cause(Explanation& told, const std::vector<std::string>& faults, bo
 }
 
 struct ToldFaults {
-    std::vector<bool> struck;  ///< by position in the plan
+    std::vector<bool> injected;  ///< by position in the plan
     std::size_t left_out = 0;
 };
 
@@ -105,7 +105,7 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     for (const SpanTale& fault : log.faults()) {
         if (fault.from > end || fault.fault >= settings.plan.size() || !is_needed(fault.fault))
             continue;
-        result.struck[fault.fault] = true;
+        result.injected[fault.fault] = true;
         if (!named.insert(words.names().parts_of(fault.fault).begin).second) continue;
         names.push_back(words.fault(fault.fault, fault.process));
         if (last == nullptr || fault.from >= last->from) last = &fault;
@@ -142,11 +142,11 @@ void add_planned_faults(Explanation& told, const harness::Outcome& outcome,
                         const scenario::Resolved& settings, bool is_minimal) {
     const Chronicle log(outcome);
     const Phrases words(log, settings);
-    auto [struck, left_out] =
+    auto [injected, left_out] =
         tell_faults(told, log, settings, [](std::size_t) { return true; }, is_minimal);
     std::vector<std::string> waiting;
-    for (std::uint32_t i = 0; i < struck.size(); ++i)
-        if (!struck[i] && words.names().parts_of(i).begin == i)
+    for (std::uint32_t i = 0; i < injected.size(); ++i)
+        if (!injected[i] && words.names().parts_of(i).begin == i)
             waiting.push_back('"' + words.fault(i) + '"');
     if (waiting.size() > most_added_faults)
         left_out += waiting.size();

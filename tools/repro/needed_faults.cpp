@@ -18,14 +18,14 @@ using Positions = std::vector<std::size_t>;
 
 constexpr std::uint64_t events_for_search = 10'000'000;
 
-Positions struck_until(const harness::Outcome& outcome, sim::SimTime until) {
-    Positions struck;
+Positions injected_until(const harness::Outcome& outcome, sim::SimTime until) {
+    Positions injected;
     for (const harness::LoggedEvent& logged : outcome.log)
         if (const auto* started =
                 std::get_if<sim::FaultStarted>(std::get_if<sim::WorldEvent>(&logged.what));
             started != nullptr && logged.at <= until)
-            struck.push_back(started->fault);
-    return struck;
+            injected.push_back(started->fault);
+    return injected;
 }
 
 /// Runs the seed with some of its faults.
@@ -102,11 +102,11 @@ bool leave_out_stretches(FewerFaults& trials, Positions& needed, std::size_t len
 
 bool needs_each_fault(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                       const properties::Violation& violation, const std::function<bool()>& stop) {
-    const Positions struck = struck_until(outcome, violation.at);
+    const Positions injected = injected_until(outcome, violation.at);
     FewerFaults trials(scenario, outcome, violation, stop);
-    if (!trials.still_fails(struck)) trials.run_to_end();
-    for (const std::size_t fault : struck) {
-        Positions rest = struck;
+    if (!trials.still_fails(injected)) trials.run_to_end();
+    for (const std::size_t fault : injected) {
+        Positions rest = injected;
         std::erase(rest, fault);
         if (trials.still_fails(rest)) return false;
     }
@@ -117,7 +117,7 @@ std::optional<Positions> needed_faults(const scenario::Scenario& scenario,
                                        const harness::Outcome& outcome,
                                        const properties::Violation& violation,
                                        const std::function<bool()>& stop) {
-    Positions needed = struck_until(outcome, violation.at);
+    Positions needed = injected_until(outcome, violation.at);
     FewerFaults trials(scenario, outcome, violation, stop);
     if (!needed.empty() && trials.fails_without_faults()) return Positions();
     if (!trials.still_fails(needed)) trials.run_to_end();

@@ -59,8 +59,9 @@ OriginalTrial try_original(const Repro& repro, const std::vector<std::string>& s
         if (outcome.end == harness::End::OutOfTime) return not_tried("the runs were interrupted");
         trial.text = failure_of_original(after.value(), outcome, repro.fingerprint);
         if (!trial.text.empty()) return {OriginalTrial::Result::Fails, trial.text, trial.seed};
-        if (const std::string doubt = first_doubt_text(outcome); !doubt.empty())
-            return not_tried(doubt);
+        if (const std::string inconclusive_reason = first_doubt_text(outcome);
+            !inconclusive_reason.empty())
+            return not_tried(inconclusive_reason);
         steps += outcome.steps;
         has_grant = has_grant || !outcome.exercise.no_grant;
     }

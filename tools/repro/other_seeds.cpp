@@ -89,7 +89,7 @@ public:
     Neighbours(Repro repro, const harness::RunOptions& options)
         : repro_(std::move(repro)),
           options_(options),
-          child_([this](std::size_t number) { return judge(number); }) {
+          child_([this](std::size_t number) { return check(number); }) {
         repro_.build.clear();  // comparing builds would read the whole program for each seed
     }
     Neighbours(const Neighbours&) = delete;
@@ -132,7 +132,7 @@ public:
     }
 
 private:
-    harness::JobResult<Replay::Result> judge(std::size_t number) const {
+    harness::JobResult<Replay::Result> check(std::size_t number) const {
         Replay tried = replay(at(number).value_or(repro_));
         return {tried.result, std::move(tried.outcome)};
     }

@@ -95,7 +95,7 @@ inline std::string some_ms(std::int64_t least, std::int64_t most) {
 }
 
 /// Draws each part of a fault in a fixed order, which the arguments of one call do not have.
-struct Trouble {
+struct DrawnFault {
     Words kinds;
     Words aims;
     Words details = {""};
@@ -109,13 +109,13 @@ struct Trouble {
     }
 };
 
-inline Trouble pause_before_write() {
+inline DrawnFault pause_before_write() {
     return {{"pause"}, {"trigger"}, {"when.point=before-write"}, {"2500ms", "5s"}};
 }
 
 /// The faults of one row begin together.
-inline const std::vector<std::vector<Trouble>>& all_troubles() {
-    static const std::vector<std::vector<Trouble>> all{
+inline const std::vector<std::vector<DrawnFault>>& all_faults() {
+    static const std::vector<std::vector<DrawnFault>> all{
         {{{"pause", "cut", "crash-kill", "crash-power", "disk-stall"},
           {"leader", "follower", "holder", "any-server", "any-resource"}}},
         {{{"pause", "cut", "crash-kill", "crash-power"},
@@ -200,11 +200,11 @@ inline rc::Gen<Changes> late_write(std::chrono::milliseconds latest = std::chron
 /// followers, clients and the store. Some wait for an event, and some come in pairs.
 inline rc::Gen<Changes> troubles(std::chrono::milliseconds latest = std::chrono::seconds(11)) {
     auto one = rc::gen::exec([latest] {
-        const auto& all = detail::all_troubles();
+        const auto& all = detail::all_faults();
         const auto& row = all.at(static_cast<std::size_t>(*between(0, std::ssize(all) - 1)));
         const std::string time = detail::some_ms(0, latest.count());
         detail::Words drawn;
-        for (const detail::Trouble& part : row) drawn.push_back(part.at(time));
+        for (const detail::DrawnFault& part : row) drawn.push_back(part.at(time));
         return drawn;
     });
     auto list = rc::gen::resize(16, rc::gen::container<std::vector<detail::Words>>(std::move(one)));
@@ -224,7 +224,8 @@ inline rc::Gen<Changes> coup() {
         const std::int64_t at = *between(2'000, 11'000);
         const std::string earlier = detail::some_ms(at - 1'000, at);
         const std::string time = std::to_string(at) + "ms";
-        const detail::Trouble fault{{"crash-kill", "crash-power", "pause"}, {"n2"}, {""}, {"5ms"}};
+        const detail::DrawnFault fault{
+            {"crash-kill", "crash-power", "pause"}, {"n2"}, {""}, {"5ms"}};
         // The log seldom grows, so that n3 can win. Clients renew often, so that one of them asks
         // the old leader in time. n2 and n3 start late, so that n1 is likely to lead.
         return Changes{

@@ -150,7 +150,7 @@ Result<EventVerdict> judge_events(const std::vector<std::string>& paths) {
     for (GroupJudge& group : groups) group.finish();
     verdict.reports = decide(ledger);
     std::erase_if(verdict.reports, [](const properties::Report& report) {
-        return !is_judged_in(properties::JudgedIn::ServerEvents, report.id);
+        return !is_checked_in(properties::CheckedIn::ServerEvents, report.id);
     });
     return verdict;
 }

@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "scenarios/services/lockstepd/request_report.hpp"
 
 #include "core/base/in_seconds.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/facts/testimony.hpp"
 
 #include <algorithm>

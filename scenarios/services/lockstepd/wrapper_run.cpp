@@ -1,7 +1,7 @@
 #include "scenarios/services/lockstepd/wrapper_run.hpp"
 
 #include "core/base/in_seconds.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,7 +2,7 @@
 
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "sim/fiber.hpp"
 #include "tests/core/node/frames.hpp"
 #include "tests/support/catch.hpp"
@@ -44,7 +44,7 @@ std::string objection_after(const std::string& first, const std::string& second)
     world.run_until(sim::SimTime() + seconds(600));
     try {
         audit.after({}, {}, {});
-    } catch (const lockstep::audit::Objection& objection) {
+    } catch (const lockstep::audit::AuditViolation& objection) {
         return std::string(objection.kind().name);
     }
     return "";

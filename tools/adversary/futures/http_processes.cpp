@@ -48,14 +48,14 @@ public:
     }
 
 private:
-    void take_call(NodeId from, const Message::Call& asked, LocalTime now) {
-        const holder::CallText text = holder::text_of(asked.call, asked.client);
+    void take_call(NodeId from, const Message::Call& requested, LocalTime now) {
+        const holder::CallText text = holder::text_of(requested.call, requested.client);
         last_call_ = last_call_.next();
-        calls_[last_call_] = {from, asked.call};
-        node_->on_request(
-            last_call_,
-            {text.method, text.target, text.body, asked.call.key, node::Role::Client, asked.owner},
-            {now}, effects_);
+        calls_[last_call_] = {from, requested.call};
+        node_->on_request(last_call_,
+                          {text.method, text.target, text.body, requested.call.key,
+                           node::Role::Client, requested.owner},
+                          {now}, effects_);
     }
     void hang_up(NodeId from, holder::CallId id, LocalTime now) {
         for (const auto& [own_id, open] : calls_)

@@ -168,7 +168,7 @@ ExitCode explore(const ExploreArguments& arguments) {
         plan,
         [&](std::size_t subject, std::uint64_t seed) {
             crash_or_hang_for_test(scenarios[subject].name, seed);
-            return harness::judged_run(scenarios[subject], seed);
+            return harness::checked_run(scenarios[subject], seed);
         },
         [&](std::size_t subject, const harness::Outcome& outcome) {
             const auto before = batch.tallies[subject].failed();

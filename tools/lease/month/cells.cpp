@@ -26,9 +26,9 @@ std::vector<DurationRange> bands_of(const DurationRange& range, const std::set<D
 
 class CellMaker {
 public:
-    CellMaker(const Fleet& fleet, const Calm& calm, const std::vector<RowTimes>& rows,
+    CellMaker(const Fleet& fleet, const FaultFree& fault_free, const std::vector<RowTimes>& rows,
               std::vector<Cell>& cells)
-        : fleet_(fleet), calm_(calm), rows_(rows), cells_(cells), terms_(rows.size()) {}
+        : fleet_(fleet), fault_free_(fault_free), rows_(rows), cells_(cells), terms_(rows.size()) {}
 
     void add(const Hazard& hazard) {
         const bool is_shared = hazard.hits_one_worker && hazard.is_pause();
@@ -74,7 +74,8 @@ private:
         const Hazard& hazard = *model.hazard;
         for (std::size_t number = 0; number <= worker_roles; ++number) {
             const auto role = static_cast<Role>(number);
-            if ((role == Role::Everybody) == hazard.hits_one_worker || calm_.workers(role) == 0)
+            if ((role == Role::Everybody) == hazard.hits_one_worker ||
+                fault_free_.workers(role) == 0)
                 continue;
             for (const std::size_t row : rows)
                 terms_[row].push_back(
@@ -92,21 +93,22 @@ private:
 
     /// At most a tenth of the locks and of the workers are disturbed at once.
     void space(Cell& cell) const {
-        const std::size_t places = std::min<std::size_t>(fleet_.locks, fleet_.calm.cluster.clients);
+        const std::size_t places =
+            std::min<std::size_t>(fleet_.locks, fleet_.fault_free.cluster.clients);
         cell.lanes = std::max<std::int64_t>(1, static_cast<std::int64_t>(places / 10));
         if (cell.role == Role::Idle && (cell.hazard->is_pause() || cell.hazard->is_crash()))
-            cell.lanes =
-                std::max(cell.lanes, static_cast<std::int64_t>(calm_.workers(cell.role) / 10));
+            cell.lanes = std::max(cell.lanes,
+                                  static_cast<std::int64_t>(fault_free_.workers(cell.role) / 10));
         // What a waiter costs depends on the holder's progress, and an incident can restart a job.
         if (cell.lanes == 1 && cell.role >= Role::FirstWaiter) cell.gap = fleet_.job;
         // Attempts that are closer than a job would mostly hit its beginning.
-        const double most = std::min({20.0, 1 / calm_.presence(cell.role),
+        const double most = std::min({20.0, 1 / fault_free_.presence(cell.role),
                                       in_seconds(cell.slot_time()) / in_seconds(fleet_.job)});
         cell.attempts_in_a_slot = std::max<std::int64_t>(1, static_cast<std::int64_t>(most));
     }
 
     const Fleet& fleet_;
-    const Calm& calm_;
+    const FaultFree& fault_free_;
     const std::vector<RowTimes>& rows_;
     std::vector<Cell>& cells_;
     std::vector<std::vector<Term>> terms_;
@@ -151,28 +153,28 @@ std::uint64_t Cell::first_slots() const {
                                                                                               : 10;
 }
 
-double Calm::workers_in(const Census& census, Role role) {
+double FaultFree::workers_in(const Census& census, Role role) {
     if (role == Role::Everybody) return 1;
     return in_seconds(census.spent.at(std::to_underlying(role))) / in_seconds(census.length);
 }
 
-double Calm::workers(Role role) const {
+double FaultFree::workers(Role role) const {
     double sum = 0;
     for (const Census& census : censuses) sum += workers_in(census, role);
     return sum / static_cast<double>(censuses.size());
 }
 
-double Calm::presence(Role role) const {
+double FaultFree::presence(Role role) const {
     double sum = 0;
     for (const Census& census : censuses)
         sum += in_seconds(census.present.at(std::to_underlying(role))) / in_seconds(census.length);
     return sum / static_cast<double>(censuses.size());
 }
 
-std::vector<std::vector<Term>> add_cells(const Fleet& fleet, const Calm& calm,
+std::vector<std::vector<Term>> add_cells(const Fleet& fleet, const FaultFree& fault_free,
                                          const std::vector<RowTimes>& rows,
                                          std::vector<Cell>& cells) {
-    CellMaker maker(fleet, calm, rows, cells);
+    CellMaker maker(fleet, fault_free, rows, cells);
     for (const Hazard& hazard : fleet.hazards) maker.add(hazard);
     return std::move(maker).terms();
 }

@@ -57,7 +57,7 @@ struct Term {
 };
 
 /// The runs without faults of one fleet.
-struct Calm {
+struct FaultFree {
     std::vector<Census> censuses;
     std::uint64_t handovers = 0;
     Duration handover_time;
@@ -70,7 +70,7 @@ struct Calm {
 };
 
 /// Adds the cells of one fleet to `cells`, and returns the terms of each of its rows.
-std::vector<std::vector<Term>> add_cells(const Fleet& fleet, const Calm& calm,
+std::vector<std::vector<Term>> add_cells(const Fleet& fleet, const FaultFree& fault_free,
                                          const std::vector<RowTimes>& rows,
                                          std::vector<Cell>& cells);
 

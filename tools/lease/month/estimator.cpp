@@ -18,7 +18,7 @@ double caution_for(double values) {
 }
 
 double cost_of(const Incident& one, const Weights& weights) {
-    return weights.interruption * (one.interruptions + static_cast<double>(one.luck) / million) +
+    return weights.interruption * (one.interruptions + static_cast<double>(one.noise) / million) +
            weights.blocked * in_seconds(one.blocked) + weights.stalled * in_seconds(one.stalled);
 }
 
@@ -26,11 +26,11 @@ double cost_of(const Incident& one, const Weights& weights) {
 
 Estimator::Mean Estimator::mean_of(std::size_t number, const Weights& weights) const {
     const Cell& cell = cells_[number];
-    const double holders =
-        cell.role != Role::Everybody
-            ? 1
-            : std::max(1.0, calm_.workers(Role::LoneHolder) + calm_.workers(Role::WantedHolder));
-    const bool may_interrupt = cell.may_interrupt || (cell.is_unproven && weights.doubts);
+    const double holders = cell.role != Role::Everybody
+                               ? 1
+                               : std::max(1.0, fault_free_.workers(Role::LoneHolder) +
+                                                   fault_free_.workers(Role::WantedHolder));
+    const bool may_interrupt = cell.may_interrupt || (cell.is_unproven && weights.counts_unproven);
     const double interruption = may_interrupt ? weights.interruption * holders : 0;
     if (cell.samples.size() < 2) {
         if (cell.slots == 0 || cell.role == Role::Everybody) return {0, unbounded};
@@ -63,18 +63,18 @@ Estimator::Mean Estimator::mean_of(std::size_t number, const Weights& weights) c
 }
 
 Estimator::Mean Estimator::part_of(const Term& term, const Weights& weights) const {
-    const double incidents = term.a_month * calm_.workers(cells_[term.cell].role);
+    const double incidents = term.a_month * fault_free_.workers(cells_[term.cell].role);
     const Mean mean = mean_of(term.cell, weights);
     return {incidents * mean.value, squared(incidents) * mean.variance};
 }
 
 double Estimator::variance_of_censuses(std::span<const Term> terms, const Weights& weights) const {
-    std::vector<double> months(calm_.censuses.size());
+    std::vector<double> months(fault_free_.censuses.size());
     for (const Term& term : terms) {
         const double of_one_worker = term.a_month * mean_of(term.cell, weights).value;
         for (std::size_t i = 0; i < months.size(); ++i)
-            months[i] +=
-                of_one_worker * Calm::workers_in(calm_.censuses[i], cells_[term.cell].role);
+            months[i] += of_one_worker *
+                         FaultFree::workers_in(fault_free_.censuses[i], cells_[term.cell].role);
     }
     return squared((mean_interval(months).high - mean(months)) / errors_for_95) *
            caution_for(static_cast<double>(months.size()));
@@ -101,7 +101,7 @@ void Estimator::narrow(std::span<const Term> terms, const Weights& weights, doub
         std::uint64_t* wish;
     };
     std::vector<Source> sources{{variance_of_censuses(terms, weights),
-                                 static_cast<double>(calm_.censuses.size()), census_effort_,
+                                 static_cast<double>(fault_free_.censuses.size()), census_effort_,
                                  &wishes.censuses}};
     for (const Term& term : terms) {
         const Cell& cell = cells_[term.cell];

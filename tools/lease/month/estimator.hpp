@@ -13,7 +13,7 @@ struct Weights {
     double interruption = 0;
     double blocked = 0;
     double stalled = 0;
-    bool doubts = false;  ///< the interval allows for Cell::is_unproven
+    bool counts_unproven = false;  ///< the interval allows for Cell::is_unproven
 };
 
 /// How many slots each cell should have in all, and how many censuses the fleet.
@@ -26,8 +26,8 @@ struct Wishes {
 class Estimator {
 public:
     /// `census_effort` is what one more census costs, in the unit of RowTimes::effort.
-    Estimator(const std::vector<Cell>& cells, const Calm& calm, double census_effort)
-        : cells_(cells), calm_(calm), census_effort_(census_effort) {}
+    Estimator(const std::vector<Cell>& cells, const FaultFree& fault_free, double census_effort)
+        : cells_(cells), fault_free_(fault_free), census_effort_(census_effort) {}
 
     /// The interval has no upper end while a cell is still unknown.
     Estimate sum(std::span<const Term> terms, const Weights& weights) const;
@@ -46,7 +46,7 @@ private:
     double variance_of_censuses(std::span<const Term> terms, const Weights& weights) const;
 
     const std::vector<Cell>& cells_;
-    const Calm& calm_;
+    const FaultFree& fault_free_;
     double census_effort_;
 };
 

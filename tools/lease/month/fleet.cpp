@@ -111,7 +111,7 @@ std::string take_lengths(const Scenario& scenario, std::vector<Hazard>& hazards)
     return "";
 }
 
-Scenario without_trouble(Scenario scenario) {
+Scenario without_fault(Scenario scenario) {
     scenario.faults.clear();
     scenario.draws.clear();
     scenario.required_marks.clear();
@@ -124,14 +124,14 @@ Scenario without_trouble(Scenario scenario) {
 }
 
 void measure_pace(Fleet& fleet) {
-    const scenario::Workload& workload = fleet.calm.workload;
-    const std::int64_t workers = fleet.calm.cluster.clients;
+    const scenario::Workload& workload = fleet.fault_free.workload;
+    const std::int64_t workers = fleet.fault_free.cluster.clients;
     const std::int64_t locks =
-        workload.kind == WorkloadKind::Election ? 1 : fleet.calm.cluster.locks;
+        workload.kind == WorkloadKind::Election ? 1 : fleet.fault_free.cluster.locks;
     const std::int64_t holds = holds_in_a_job(workload);
     fleet.locks = static_cast<std::size_t>(locks);
     fleet.job = std::max((workload.hold.min + workload.hold.max) * holds / 2, milliseconds(1));
-    fleet.until_busy = fleet.calm.raft.election_max.max * 2 + workload.think.max;
+    fleet.until_busy = fleet.fault_free.raft.election_max.max * 2 + workload.think.max;
     fleet.until_mixed = fleet.until_busy + workload.think.max + workload.hold.max * holds * 3 / 2;
     // Workers spread over the queues only as they finish jobs.
     const std::int64_t jobs = locks == 1 ? 1 : std::min<std::int64_t>(3 * workers / locks, 60);
@@ -163,20 +163,20 @@ Result<Fleet> fleet_of(const Scenario& scenario) {
         return refused(why);
     double one_server_down = 0;
     for (const Hazard& hazard : fleet.hazards)
-        (hazard.hits_one_server ? one_server_down : fleet.troubled) +=
+        (hazard.hits_one_server ? one_server_down : fleet.faulty) +=
             hazard.a_month * in_months(hazard.length.min + hazard.length.max) / 2;
-    if (fleet.troubled > 0.01)
+    if (fleet.faulty > 0.01)
         return refused(
             fmt::format("a worker is in an incident {:.3g}% of the time. Above 1%, incidents "
                         "overlap, and their "
                         "costs do not add up. Leave out the shortest pauses, or lower a frequency",
-                        std::min(fleet.troubled, 1.0) * 100));
+                        std::min(fleet.faulty, 1.0) * 100));
     if (one_server_down > 0.01)
         return refused(fmt::format(
             "a server is out {:.3g}% of the time. Above 1%, incidents overlap, and the majority is "
             "lost. Shorten these faults, and add such outages as faults of all \"servers\"",
             std::min(one_server_down, 1.0) * 100));
-    fleet.calm = without_trouble(scenario);
+    fleet.fault_free = without_fault(scenario);
     measure_pace(fleet);
     return fleet;
 }

@@ -23,14 +23,14 @@ struct Hazard {
 
 /// What a month needs to know of a scenario.
 struct Fleet {
-    scenario::Scenario calm;  ///< without faults, and without limits that they could break
+    scenario::Scenario fault_free;  ///< without faults, and without limits that they could break
     std::vector<Hazard> hazards;
     std::size_t locks = 0;  ///< that the workers use
     Duration job;           ///< how long a worker holds its lock on average
     Duration until_busy;    ///< by then, each worker has asked for a lock
     Duration until_mixed;   ///< by then, the jobs no longer begin and end together
     Duration until_steady;  ///< by then, the queues have their usual lengths
-    double troubled = 0;    ///< the share of its time that a worker is in an incident
+    double faulty = 0;      ///< the share of its time that a worker is in an incident
 };
 
 /// The error says why a month of this scenario cannot be priced.

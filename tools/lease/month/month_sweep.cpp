@@ -24,7 +24,7 @@ constexpr std::uint64_t most_censuses = 500;
 struct Group {
     const scenario::Scenario* scenario;
     Fleet fleet;
-    Calm calm = {};
+    FaultFree fault_free = {};
     std::vector<RowTimes> rows = {};
     std::vector<RowSamples> samples = {};  ///< of these rows
 
@@ -34,7 +34,8 @@ struct Group {
 };
 
 RowTimes times_of(const Fleet& fleet, const LeaseRow& row, std::size_t number) {
-    const scenario::Resolved run = harness::resolve(with_setting(fleet.calm, 1, row.setting), 1);
+    const scenario::Resolved run =
+        harness::resolve(with_setting(fleet.fault_free, 1, row.setting), 1);
     const Duration renewal = row.client.renewal.value_or(run.renew_every);
     const Duration cycle = row.client.mean_renewal.value_or(renewal);
     const Duration call = scenario::CallTimes(run).slow_call() + run.client_link.delay.max * 2;
@@ -90,9 +91,9 @@ public:
 private:
     SampleRun& add_run(const Group& group, const RowTimes& row) {
         constexpr std::uint64_t seeds_of_a_sweep = 1'000'000;
-        return runs_.emplace_back(row.row, (question_.seed - 1) * seeds_of_a_sweep + ++runs_so_far_,
-                                  with_setting(group.fleet.calm, 1, sweep_.rows[row.row].setting),
-                                  MeterPlan());
+        return runs_.emplace_back(
+            row.row, (question_.seed - 1) * seeds_of_a_sweep + ++runs_so_far_,
+            with_setting(group.fleet.fault_free, 1, sweep_.rows[row.row].setting), MeterPlan());
     }
 
     void add_censuses(const Group& group, std::int64_t count) {
@@ -113,8 +114,8 @@ private:
         for (const auto& [number, count] : slots) {
             const Cell& cell = cells_[number];
             const bool hits_all = cell.hazard->fault.aim.name.contains("clients");
-            const auto faults = static_cast<double>(hits_all ? group.fleet.calm.cluster.clients
-                                                             : cell.attempts_in_a_slot);
+            const auto faults = static_cast<double>(
+                hits_all ? group.fleet.fault_free.cluster.clients : cell.attempts_in_a_slot);
             parts += static_cast<double>(count) *
                      std::max(in_seconds(cell.slot_time()) / longest, faults / most_faults);
         }
@@ -122,13 +123,13 @@ private:
         for (std::uint64_t part = 0; part < runs; ++part) {
             SampleRun& run = add_run(group, row);
             for (const auto& [cell, count] : slots) run.slots[cell] = (count + part) / runs;
-            plan_incidents(run, group.fleet, group.calm, row, cells_);
+            plan_incidents(run, group.fleet, group.fault_free, row, cells_);
         }
     }
 
     void add_pilot() {
         for (Group& group : groups_) {
-            auto terms = add_cells(group.fleet, group.calm, group.rows, cells_);
+            auto terms = add_cells(group.fleet, group.fault_free, group.rows, cells_);
             for (std::size_t i = 0; i < group.rows.size(); ++i) {
                 std::map<std::size_t, std::uint64_t> slots;
                 for (const Term& term : terms[i])
@@ -143,8 +144,13 @@ private:
 
     RowEstimator estimator_of(const Group& group, std::size_t row) const {
         const double census = in_seconds(census_time(group.fleet)) * group.cheapest().effort;
-        return {{cells_, group.calm, census}, cells_,   group.calm, group.fleet, group.rows[row],
-                group.samples[row],           question_};
+        return {{cells_, group.fault_free, census},
+                cells_,
+                group.fault_free,
+                group.fleet,
+                group.rows[row],
+                group.samples[row],
+                question_};
     }
 
     void add_further_runs(const Group& group) {
@@ -152,7 +158,7 @@ private:
         for (std::size_t i = 0; i < group.rows.size(); ++i)
             if (!sweep_.rows[group.rows[i].row].failure) estimator_of(group, i).add_wishes(wishes);
         add_censuses(group, static_cast<std::int64_t>(std::min(wishes.censuses, most_censuses)) -
-                                std::ssize(group.calm.censuses));
+                                std::ssize(group.fault_free.censuses));
         for (const RowTimes& row : group.rows) {
             std::map<std::size_t, std::uint64_t> slots;
             for (const auto& [number, wish] : wishes.slots) {
@@ -195,8 +201,8 @@ private:
             if (result) count(run, std::move(*result));
         runs_.clear();
         return !sweep_.has_stopped() && all.given_up.empty() &&
-               std::ranges::none_of(groups_,
-                                    [](const Group& one) { return one.calm.censuses.size() < 2; });
+               std::ranges::none_of(
+                   groups_, [](const Group& one) { return one.fault_free.censuses.size() < 2; });
     }
 
     void count(const SampleRun& run, harness::JobResult<Findings> result) {
@@ -215,9 +221,9 @@ private:
                 if (times.row != run.row) continue;
                 samples.add(findings);
                 if (is_cut_short) continue;
-                group.calm.censuses.append_range(findings.censuses);
-                group.calm.handovers += findings.handovers;
-                group.calm.handover_time += findings.handover_time;
+                group.fault_free.censuses.append_range(findings.censuses);
+                group.fault_free.handovers += findings.handovers;
+                group.fault_free.handover_time += findings.handover_time;
             }
         for (const auto& [cell, slots] : run.slots) cells_[cell].slots += is_cut_short ? 0 : slots;
         for (const Incident& one : findings.incidents)
@@ -248,19 +254,19 @@ private:
 
 Result<ScenarioSweep> sweep_month(const SweepRequest& request, const MonthQuestion& question) {
     std::deque<Group> groups;
-    SweepRequest calm = request;
-    double troubled = 0;
-    for (auto [given, variant] : std::views::zip(request.variants, calm.variants)) {
+    SweepRequest fault_free = request;
+    double faulty = 0;
+    for (auto [given, variant] : std::views::zip(request.variants, fault_free.variants)) {
         auto fleet = fleet_of(given.scenario);
         if (!fleet) return fleet.error();
         if (auto error = unmeasurable_target(fleet.value(), question.wants))
             return *std::move(error);
-        variant.scenario = fleet.value().calm;
-        troubled = std::max(troubled, fleet.value().troubled);
+        variant.scenario = fleet.value().fault_free;
+        faulty = std::max(faulty, fleet.value().faulty);
         groups.push_back({&given.scenario, std::move(fleet).value()});
     }
     const harness::StopSignals signals;
-    auto planned = plan_sweep(calm, 1);
+    auto planned = plan_sweep(fault_free, 1);
     if (!planned) return planned.error();
     SweepRuns sweep =
         MonthSweep(request, question, std::move(planned).value(), std::move(groups)).run();
@@ -271,7 +277,7 @@ Result<ScenarioSweep> sweep_month(const SweepRequest& request, const MonthQuesti
     sweep.variants = request.variants;
     sweep.scenario = request.variants.front().scenario;
     sweep.question = question;
-    sweep.troubled = troubled;
+    sweep.faulty = faulty;
     choose_leases(sweep);
     harness::Tally without_demands(sweep.scenario.name, {});
     return ScenarioSweep{std::move(sweep), settle(std::span(&without_demands, 1), nullptr)};

@@ -10,7 +10,7 @@
 namespace lockstep::lease::month {
 namespace {
 
-constexpr Weights only_interruptions{.interruption = 1, .doubts = true};
+constexpr Weights only_interruptions{.interruption = 1, .counts_unproven = true};
 constexpr Weights only_blocked{.blocked = 1};
 constexpr Weights only_stalled{.stalled = 1};
 constexpr Estimate nothing_known{0, {0, unbounded}};
@@ -49,7 +49,7 @@ Proof proof_of(const Want& want, const RowMonth& month, const std::vector<double
 
 void RowSamples::add(const Findings& findings) {
     renewals += findings.renewals;
-    calm_seconds += in_seconds(findings.calm_time);
+    fault_free_seconds += in_seconds(findings.fault_free_time);
     uncaused_interruptions += findings.uncaused_interruptions;
 }
 
@@ -75,13 +75,13 @@ RowMonth RowEstimator::month() const {
     for (const Term& term : samples.terms) {
         const Cell& cell = cells[term.cell];
         month.cells.push_back({cell.hazard->position, cell.role, cell.band.min, cell.band.max,
-                               cell.samples.size(), term.a_month * calm.workers(cell.role),
+                               cell.samples.size(), term.a_month * fault_free.workers(cell.role),
                                figures_of(estimator, {&term, 1}, question.loss_cost_s)});
     }
     const std::vector<double> waits = takeovers();
     if (!waits.empty()) month.takeover = {mean(waits), mean_interval(waits)};
-    if (samples.calm_seconds > 0) {
-        const double each = fleet.calm.cluster.clients / samples.calm_seconds;
+    if (samples.fault_free_seconds > 0) {
+        const double each = fleet.fault_free.cluster.clients / samples.fault_free_seconds;
         const Interval count = poisson_interval(samples.renewals);
         month.renewals = {static_cast<double>(samples.renewals) * each,
                           {count.low * each, count.high * each}};
@@ -100,7 +100,7 @@ std::string RowEstimator::refusal() const {
             return fmt::format("fault[{}] finds no target. Change its aim",
                                cell.hazard->position + 1);
     const double lost = estimator.sum(samples.terms, {0, 1, 1}).value;
-    const auto locks = std::min<std::size_t>(fleet.locks, fleet.calm.cluster.clients);
+    const auto locks = std::min<std::size_t>(fleet.locks, fleet.fault_free.cluster.clients);
     if (lost > month_s * static_cast<double>(locks) / 10)
         return "the locks are lost for more than a tenth of the time, so incidents overlap. Try a "
                "shorter lease";
@@ -133,10 +133,10 @@ void RowEstimator::add_wishes(Wishes& wishes) const {
 }
 
 std::optional<Error> unmeasurable_target(const Fleet& fleet, const std::vector<Want>& wants) {
-    const bool has_takeovers =
-        fleet.calm.cluster.clients > 1 && std::ranges::any_of(fleet.hazards, [](const Hazard& one) {
-            return one.hits_one_worker && one.is_crash();
-        });
+    const bool has_takeovers = fleet.fault_free.cluster.clients > 1 &&
+                               std::ranges::any_of(fleet.hazards, [](const Hazard& one) {
+                                   return one.hits_one_worker && one.is_crash();
+                               });
     constexpr std::array<std::string_view, 3> others{"losses", "renewals", "pause survived"};
     for (const Want& want : wants) {
         if (is_about_takeovers(want) ? has_takeovers

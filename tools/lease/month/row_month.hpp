@@ -9,7 +9,7 @@ namespace lockstep::lease::month {
 struct RowSamples {
     std::vector<Term> terms;  ///< empty until the pilot is planned
     std::uint64_t renewals = 0;
-    double calm_seconds = 0;
+    double fault_free_seconds = 0;
     std::uint64_t uncaused_interruptions = 0;
 
     void add(const Findings& findings);
@@ -19,7 +19,7 @@ struct RowSamples {
 struct RowEstimator {
     Estimator estimator;
     const std::vector<Cell>& cells;
-    const Calm& calm;
+    const FaultFree& fault_free;
     const Fleet& fleet;
     const RowTimes& times;
     const RowSamples& samples;

@@ -17,10 +17,10 @@ int stage_of(Role role) {
 
 /// Returns the cell of each slot, in the order of the run.
 std::vector<std::size_t> shuffled_slots(const SampleRun& run, const std::vector<Cell>& cells,
-                                        Prng& luck) {
+                                        Prng& random) {
     std::vector<std::size_t> slots;
     for (const auto& [cell, count] : run.slots) slots.insert(slots.end(), count, cell);
-    for (std::size_t i = slots.size(); i > 1; --i) std::swap(slots[i - 1], slots[luck.below(i)]);
+    for (std::size_t i = slots.size(); i > 1; --i) std::swap(slots[i - 1], slots[random.below(i)]);
     std::ranges::stable_sort(slots, {},
                              [&](std::size_t cell) { return stage_of(cells[cell].role); });
     return slots;
@@ -34,10 +34,11 @@ Duration in_whole_microseconds(Duration time) {
 
 Duration census_time(const Fleet& fleet) {
     constexpr std::int64_t least_turns = 30;
-    const scenario::DurationRange& think = fleet.calm.workload.think;
+    const scenario::DurationRange& think = fleet.fault_free.workload.think;
     const Duration turn = fleet.job + (think.min + think.max) / 2;
-    return std::min(std::max(fleet.until_steady, turn * least_turns / fleet.calm.cluster.clients),
-                    seconds(3'600) * 6);
+    return std::min(
+        std::max(fleet.until_steady, turn * least_turns / fleet.fault_free.cluster.clients),
+        seconds(3'600) * 6);
 }
 
 void plan_censuses(SampleRun& run, const Fleet& fleet, std::int64_t censuses) {
@@ -47,26 +48,27 @@ void plan_censuses(SampleRun& run, const Fleet& fleet, std::int64_t censuses) {
     run.scenario.run.faults_for = run.plan.to;
 }
 
-void plan_incidents(SampleRun& run, const Fleet& fleet, const Calm& calm, const RowTimes& row,
-                    const std::vector<Cell>& cells) {
-    const auto handovers = static_cast<std::int64_t>(std::max<std::uint64_t>(calm.handovers, 1));
+void plan_incidents(SampleRun& run, const Fleet& fleet, const FaultFree& fault_free,
+                    const RowTimes& row, const std::vector<Cell>& cells) {
+    const auto handovers =
+        static_cast<std::int64_t>(std::max<std::uint64_t>(fault_free.handovers, 1));
     run.plan = {.from = fleet.until_busy,
-                .handover = calm.handover_time / handovers * 3,
+                .handover = fault_free.handover_time / handovers * 3,
                 .renewal = row.renewal,
                 .deadline = row.deadline};
-    Prng luck(hash_words(run.seed, hash_name("month/times")));
+    Prng random(hash_words(run.seed, hash_name("month/times")));
     // All sessions open together, so the first incident needs a random place in their cycle.
-    Duration now = fleet.until_busy + row.renewal + luck.between(Duration{}, row.cycle);
+    Duration now = fleet.until_busy + row.renewal + random.between(Duration{}, row.cycle);
     Duration over = now;
-    for (const std::size_t number : shuffled_slots(run, cells, luck)) {
+    for (const std::size_t number : shuffled_slots(run, cells, random)) {
         const Cell& cell = cells[number];
         if (stage_of(cell.role) > 0) now = std::max(now, fleet.until_mixed);
         if (stage_of(cell.role) > 1)
-            now = std::max(now, over + luck.between(Duration{}, row.cycle));
+            now = std::max(now, over + random.between(Duration{}, row.cycle));
         for (std::int64_t i = 0; i < cell.attempts_in_a_slot; ++i) {
-            if (cell.gap.ns > 0) now += luck.between(Duration{}, cell.gap);
+            if (cell.gap.ns > 0) now += random.between(Duration{}, cell.gap);
             Attempt attempt =
-                cell.attempt(in_whole_microseconds(luck.between(cell.band.min, cell.band.max)));
+                cell.attempt(in_whole_microseconds(random.between(cell.band.min, cell.band.max)));
             attempt.cell = number;
             attempt.at = in_whole_microseconds(now);
             run.plan.attempts.push_back(attempt);
@@ -76,7 +78,7 @@ void plan_incidents(SampleRun& run, const Fleet& fleet, const Calm& calm, const 
             fault.duration = attempt.length;
             over = std::max(over, now + attempt.reach);
             const Duration rest = cell.lanes == 1 ? row.renewal : Duration{};
-            now += (attempt.reach + rest + luck.between(Duration{}, row.cycle)) /
+            now += (attempt.reach + rest + random.between(Duration{}, row.cycle)) /
                    (cell.lanes * cell.attempts_in_a_slot);
         }
     }

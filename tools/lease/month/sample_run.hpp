@@ -24,8 +24,8 @@ Duration census_time(const Fleet& fleet);
 
 /// These two fill in the scenario and the plan. `run.scenario` must be the calm one of its row.
 void plan_censuses(SampleRun& run, const Fleet& fleet, std::int64_t censuses);
-void plan_incidents(SampleRun& run, const Fleet& fleet, const Calm& calm, const RowTimes& row,
-                    const std::vector<Cell>& cells);
+void plan_incidents(SampleRun& run, const Fleet& fleet, const FaultFree& fault_free,
+                    const RowTimes& row, const std::vector<Cell>& cells);
 
 harness::JobResult<Findings> make_run(const SampleRun& run, const std::function<bool()>& stop);
 

@@ -55,11 +55,11 @@ struct Incident {
     /// How many interruptions an average draw of worker and length promised, less those that this
     /// draw promised, in millionths. Its mean is zero even if the promise is wrong. So adding it
     /// removes only chance (a control variate).
-    std::int64_t luck = 0;
+    std::int64_t noise = 0;
 };
 inline auto members_of(Incident& one) {
     return std::tie(one.attempt, one.worker, one.candidates, one.interruptions, one.blocked,
-                    one.stalled, one.luck);
+                    one.stalled, one.noise);
 }
 
 /// The roles during a stretch of a run without faults.
@@ -78,13 +78,14 @@ struct Findings {
     /// Handovers and acquires of free locks, and how long they took together. Only with censuses.
     std::uint64_t handovers = 0;
     Duration handover_time;
-    std::uint64_t renewals = 0;  ///< of workers outside incidents, who spent `calm_time` together
-    Duration calm_time;
+    std::uint64_t renewals =
+        0;  ///< of workers outside incidents, who spent `fault_free_time` together
+    Duration fault_free_time;
     std::uint64_t uncaused_interruptions = 0;
 };
 inline auto members_of(Findings& all) {
     return std::tie(all.incidents, all.censuses, all.handovers, all.handover_time, all.renewals,
-                    all.calm_time, all.uncaused_interruptions);
+                    all.fault_free_time, all.uncaused_interruptions);
 }
 
 }  // namespace lockstep::lease::month

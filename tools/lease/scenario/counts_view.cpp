@@ -73,7 +73,7 @@ std::string answer_for(const ScenarioSweep& sweep, const Series& series) {
         const RowFigures figures = figures_of(sweep, *row);
         has_counts |= figures.leases_lost.has_value();
         if (figures.leases_lost != 0U || row->failure || !row->tally.doubtful().empty() ||
-            !progress_doubt(row->tally.exercise(), row->tally.demands()).empty())
+            !why_progress_is_inconclusive(row->tally.exercise(), row->tally.demands()).empty())
             continue;
         return fmt::format(
             "{} is the shortest lease that interrupted nobody.{}",

@@ -92,7 +92,7 @@ void add_notes_on(const LeaseRow& row, std::vector<std::string>& notes) {
         if (!what.empty())
             notes.push_back(fmt::format("With a lease of {}: {}.", row_name(row), what));
     };
-    add(progress_doubt(row.tally.exercise(), row.tally.demands()));
+    add(why_progress_is_inconclusive(row.tally.exercise(), row.tally.demands()));
     for (const harness::DoubtfulKind& kind : row.tally.doubtful()) add(doubt_text(kind, row.tally));
     for (const harness::StrayCrash& crash : row.tally.stray_crashes()) add(stray_crash_text(crash));
     if (const auto open = std::ranges::count(row.takeovers, unbounded); open > 0)
@@ -240,8 +240,9 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
 }
 
 std::optional<Duration> renewal_shown(const LeaseRow& row) {
-    if (Duration asked; !row.refusal.empty() && !scenario::parse(row.setting.renewal_value, asked))
-        return asked.ns > 0 ? std::optional(asked) : std::nullopt;
+    if (Duration requested;
+        !row.refusal.empty() && !scenario::parse(row.setting.renewal_value, requested))
+        return requested.ns > 0 ? std::optional(requested) : std::nullopt;
     return row.client.renewal;
 }
 

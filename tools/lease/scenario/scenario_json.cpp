@@ -133,7 +133,7 @@ std::string scenario_json(const ScenarioSweep& sweep, const std::string& version
                     !sweep.question && shifts_faults(sweep.scenario) ? "true" : "false")
                .raw("again", json_of(sweep.command))
                .raw("notes", json_of(sweep_notes(sweep)))
-               .raw("doubts", json_of(sweep.settled.doubts(0)))
+               .raw("doubts", json_of(sweep.settled.inconclusive_reasons(0)))
                .raw("demands", harness::demands_json(sweep.settled, 0, 1))
                .raw("rows", "[\n" + joined(rows, ",\n") + "\n]")
                .str() +

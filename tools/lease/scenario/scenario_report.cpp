@@ -53,7 +53,7 @@ std::vector<const LeaseRow*> failures_to_show(const ScenarioSweep& sweep, bool a
     return rows;
 }
 
-std::vector<std::string> sweep_doubts(const ScenarioSweep& sweep) {
+std::vector<std::string> why_sweep_is_inconclusive(const ScenarioSweep& sweep) {
     const harness::OverallVerdict verdict = verdict_of(sweep);
     std::vector<std::string> lines;
     for (const std::string& text : verdict.texts(harness::Status::Undecided))
@@ -130,8 +130,8 @@ std::string scenario_text(const ScenarioSweep& sweep, const text::Printing& how)
                          fmt::format("{:{}}", label, indent)) +
                text::wrapped(note, indent, how.width) + "\n";
     if (!how.verbose) out += how.paint(Tone::Faint, "--verbose explains the columns.") + "\n";
-    for (const std::string& doubt : sweep_doubts(sweep))
-        out += text::wrapped(doubt, 0, how.width, how.paint, Tone::Bad) + "\n";
+    for (const std::string& inconclusive_reason : why_sweep_is_inconclusive(sweep))
+        out += text::wrapped(inconclusive_reason, 0, how.width, how.paint, Tone::Bad) + "\n";
     for (const LeaseRow* row : failures_to_show(sweep, how.verbose))
         out += fmt::format("{}  {}\n      reproduce: {}\n", how.paint(Tone::Bad, "FAIL"),
                            text::wrapped(text::printable(failure_text(*row)), 6, how.width),
@@ -149,8 +149,8 @@ std::string scenario_page(const ScenarioSweep& sweep) {
     for (const LeaseRow* row : failures_to_show(sweep, false))
         out += fmt::format("<p class=\"no\">{}</p>\n<pre>{}</pre>\n", escaped(failure_text(*row)),
                            escaped(row->reproduce));
-    for (const std::string& doubt : sweep_doubts(sweep))
-        out += fmt::format("<p class=\"no\">{}</p>\n", escaped(doubt));
+    for (const std::string& inconclusive_reason : why_sweep_is_inconclusive(sweep))
+        out += fmt::format("<p class=\"no\">{}</p>\n", escaped(inconclusive_reason));
     out += "<div class=\"plots\">\n";
     for (const Drawing& plot : scenario_drawings(sweep))
         out += fmt::format(

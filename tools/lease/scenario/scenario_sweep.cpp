@@ -60,7 +60,7 @@ std::vector<LeaseRow*> accepted_rows(SweepRuns& sweep) {
     return accepted;
 }
 
-void judge_month(const ScenarioSweep& sweep, harness::OverallVerdict& verdict) {
+void check_month(const ScenarioSweep& sweep, harness::OverallVerdict& verdict) {
     using harness::Status;
     if (std::ranges::any_of(
             sweep.rows, [](const LeaseRow& row) { return row.month && !row.month->is_known(); }))
@@ -185,7 +185,7 @@ Result<ScenarioSweep> sweep_scenario(const SweepRequest& request, harness::Origi
             plan,
             [&](std::size_t row, std::uint64_t seed) {
                 return in_terms_of(sweep.scenario_of(*rows[row]),
-                                   harness::judged_run(run_in(row, seed), seed));
+                                   harness::checked_run(run_in(row, seed), seed));
             },
             [&](std::size_t row, const harness::Outcome& outcome) {
                 count_run(*rows[row], outcome);
@@ -219,13 +219,14 @@ harness::OverallVerdict verdict_of(const ScenarioSweep& sweep) {
     bool has_worked = false;
     for (const LeaseRow& row : sweep.rows) {
         if (row.failure) verdict.add(Status::Failed, row.reproduce);
-        if (!row.tally.stray_crashes().empty()) verdict.merge(doubts_of_runs(row.tally));
-        has_worked |= row.refusal.empty() && doubts_of_runs(row.tally).has_passed() &&
-                      progress_doubt(row.tally.exercise(), row.tally.demands()).empty();
+        if (!row.tally.stray_crashes().empty()) verdict.merge(why_runs_are_inconclusive(row.tally));
+        has_worked |=
+            row.refusal.empty() && why_runs_are_inconclusive(row.tally).has_passed() &&
+            why_progress_is_inconclusive(row.tally.exercise(), row.tally.demands()).empty();
     }
     if (!has_worked && !sweep.has_stopped())
         verdict.add(Status::Inconclusive, "no lease has worked");
-    if (sweep.question) judge_month(sweep, verdict);
+    if (sweep.question) check_month(sweep, verdict);
     if (!has_worked && sweep.has_stopped())
         verdict.add(Status::Undecided, "no lease has worked yet");
     if (!sweep.question) sweep.settled.add_to(verdict);

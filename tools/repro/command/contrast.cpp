@@ -48,7 +48,7 @@ bool holds_with_seeds_of_a_gate(const scenario::Scenario& scenario,
             return false;
         tally.add(outcome);
     }
-    harness::OverallVerdict verdict = doubts_of_runs(tally);
+    harness::OverallVerdict verdict = why_runs_are_inconclusive(tally);
     settle(std::span(&tally, 1), nullptr).add_to(verdict);
     return verdict.has_passed();
 }

@@ -56,7 +56,7 @@ constexpr std::array contrast_columns{
                    [](const Outcome&, const ContrastCounts& c) { return grouped(c.most_woken); }},
     ContrastColumn{"throughput", "grants a second",
                    [](const Outcome&, const ContrastCounts& c) {
-                       return rate_text(c.calm_grants, seconds(1), c.calm);
+                       return rate_text(c.fault_free_grants, seconds(1), c.fault_free);
                    }},
     ContrastColumn{"downtime", "downtime",
                    [](const Outcome& o, const ContrastCounts&) {
@@ -94,8 +94,8 @@ void ContrastMeter::on_grant(const world::Stamp& stamp) {
     if (woken_) counts_.most_woken = std::max<std::uint64_t>(counts_.most_woken, 1);
     if (has_faults_) return;
     if (!first_grant_) first_grant_ = stamp.at;
-    ++counts_.calm_grants;
-    counts_.calm = stamp.at - *first_grant_;
+    ++counts_.fault_free_grants;
+    counts_.fault_free = stamp.at - *first_grant_;
 }
 
 void ContrastMeter::on_event(const world::Stamp& stamp, const events::Event& event) {

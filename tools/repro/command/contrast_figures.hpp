@@ -15,10 +15,10 @@ namespace lockstep::repro::command {
 
 struct ContrastCounts {
     std::uint64_t acquires = 0;
-    std::uint64_t calls = 0;        ///< that took effect
-    std::uint64_t most_woken = 0;   ///< by one release
-    std::uint64_t calm_grants = 0;  ///< before the first fault
-    Duration calm;                  ///< from the first of these to the last
+    std::uint64_t calls = 0;              ///< that took effect
+    std::uint64_t most_woken = 0;         ///< by one release
+    std::uint64_t fault_free_grants = 0;  ///< before the first fault
+    Duration fault_free;                  ///< from the first of these to the last
 };
 
 /// Watches a run and fills in ContrastCounts, which the run's Outcome does not provide. Counting

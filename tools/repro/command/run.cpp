@@ -27,9 +27,9 @@
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/command/commands.hpp"
 #include "tools/repro/command/contrast.hpp"
+#include "tools/repro/command/injection_lines.hpp"
 #include "tools/repro/command/run_exports.hpp"
 #include "tools/repro/command/run_story.hpp"
-#include "tools/repro/command/strike_lines.hpp"
 #include "tools/repro/every_fault.hpp"
 #include "tools/repro/explain/chronicle.hpp"
 #include "tools/repro/explain/failure_report.hpp"
@@ -330,7 +330,7 @@ std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& 
         const harness::FurtherRuns trials{.scenarios = {&scenario, 1},
                                           .workers = {.jobs = 0},
                                           .adds_seeds = false,
-                                          .judges = false};
+                                          .checks = false};
         settle({&tally, 1}, &trials);
         return tally.trials().faults;
     };

@@ -99,20 +99,20 @@ private:
 
     /// Returns when the faults on the link ended. The link's trouble can last longer, because it
     /// includes the time until the delayed messages have arrived.
-    sim::SimTime end_of_faults(const SpanTale& trouble, sim::SimTime before) const {
+    sim::SimTime end_of_faults(const SpanTale& link_fault, sim::SimTime before) const {
         using enum sim::FaultEffect;
         std::optional<Place> last;
         for (const SpanTale& fault : log_.faults()) {
-            if (fault.fault >= settings_.plan.size() || fault.to < trouble.from ||
+            if (fault.fault >= settings_.plan.size() || fault.to < link_fault.from ||
                 log_.time(fault.from) >= before)
                 continue;
             const sim::FaultEffect effect = sim::effect_of(settings_.plan[fault.fault].kind);
-            const bool hits_an_end =
-                !fault.process || fault.process == trouble.process || fault.process == trouble.peer;
+            const bool hits_an_end = !fault.process || fault.process == link_fault.process ||
+                                     fault.process == link_fault.peer;
             if (hits_an_end && (effect == Cut || effect == Loss || effect == Delay))
                 last = std::max(last.value_or(0), fault.to);
         }
-        const Place end = std::min(last.value_or(nowhere), trouble.to);
+        const Place end = std::min(last.value_or(nowhere), link_fault.to);
         return end == nowhere ? sim::SimTime::never() : log_.time(end);
     }
 
@@ -125,11 +125,12 @@ private:
         if (arrival <= log_.time(place) + late) return;
         // The last fault of the link while the message was on its way.
         const SpanTale* fault = nullptr;
-        for (const SpanTale& trouble : log_.troubles())
-            if (trouble.process == from && trouble.peer == line.to && trouble.to > place &&
-                log_.time(trouble.from) < arrival &&
-                (trouble.from < place || line.arrives == sim::SimTime::never() || fault != nullptr))
-                fault = &trouble;
+        for (const SpanTale& link_fault : log_.troubles())
+            if (link_fault.process == from && link_fault.peer == line.to && link_fault.to > place &&
+                log_.time(link_fault.from) < arrival &&
+                (link_fault.from < place || line.arrives == sim::SimTime::never() ||
+                 fault != nullptr))
+                fault = &link_fault;
         const auto* hiccup = place > 0 ? log_.world_event<sim::LinkHiccup>(place - 1) : nullptr;
         if (fault == nullptr && line.arrives != sim::SimTime::never())
             add({kind_of(hiccup), from, line.to, place, arrival});
@@ -153,14 +154,14 @@ private:
     /// durable. A bug can cause that wait, too, so it counts only if the disk can be so slow.
     void follow_disk(Place place) {
         const sim::ProcessId process = log_.process(place);
-        if (const auto* troubled = log_.world_event<sim::DiskTroubled>(place))
-            troubled_[process] = troubled->on;
+        if (const auto* faulty = log_.world_event<sim::DiskTroubled>(place))
+            faulty_[process] = faulty->on;
         if (log_.world_event<sim::ProcessStopped>(place) != nullptr ||
             log_.world_event<sim::Paused>(place) != nullptr)
             std::erase_if(unstored_, [&](const auto& disk) { return disk.first.first == process; });
         const auto entries = [&]() -> auto& { return unstored_[{process, log_.at(place).group}]; };
         if (const auto* appended = log_.event<events::Appended>(place))
-            entries().push_back({place, appended->index, troubled_[process]});
+            entries().push_back({place, appended->index, faulty_[process]});
         if (log_.event<events::Truncated>(place) != nullptr ||
             log_.event<events::SnapshotInstalled>(place) != nullptr)
             entries().clear();
@@ -189,7 +190,7 @@ private:
     std::map<std::uint64_t, Place> taken_;       ///< by the number of the message
     std::map<Ends, std::vector<Place>> resets_;  ///< the lower process first
     std::map<std::pair<sim::ProcessId, std::uint32_t>, std::deque<Unstored>> unstored_;
-    std::map<sim::ProcessId, bool> troubled_;
+    std::map<sim::ProcessId, bool> faulty_;
     std::set<sim::ProcessId> reports_syncs_;
     std::vector<DelayTale> all_;
     std::map<Ends, std::size_t> last_;  ///< places in `all_`

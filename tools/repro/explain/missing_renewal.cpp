@@ -55,14 +55,14 @@ std::string broken_links(const Telling& t, sim::ProcessId process, Place place,
 std::string renewal_obstacle(const Telling& t, sim::ProcessId client, Place place) {
     const Place call = last_call_to_server(t, client, place);
     if (call == nowhere) return "";
-    const sim::ProcessId asked = std::get<harness::MessageLine>(t.log.at(call).what).to;
-    if (const std::string links = broken_links(t, client, place, asked); !links.empty())
+    const sim::ProcessId requested = std::get<harness::MessageLine>(t.log.at(call).what).to;
+    if (const std::string links = broken_links(t, client, place, requested); !links.empty())
         return "it " + links;
-    if (const Place still = t.log.still_since(asked, place); still != nowhere)
-        return fmt::format("it asked {}, which was {}", t.name(asked),
+    if (const Place still = t.log.still_since(requested, place); still != nowhere)
+        return fmt::format("it asked {}, which was {}", t.name(requested),
                            t.log.world_event<sim::Paused>(still) != nullptr ? "paused" : "down");
-    if (const std::string links = broken_links(t, asked, place); !links.empty())
-        return fmt::format("it asked {}, which {}", t.name(asked), links);
+    if (const std::string links = broken_links(t, requested, place); !links.empty())
+        return fmt::format("it asked {}, which {}", t.name(requested), links);
     const LeaderTale* leader = t.log.leader_at(place);
     if (leader == nullptr) return t.log.leaders().empty() ? "" : "the servers had no leader";
     if (t.log.still_since(leader->server, place) == nowhere) return "";

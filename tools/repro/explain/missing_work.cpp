@@ -104,9 +104,9 @@ private:
         };
         if (std::ranges::any_of(t_.log.holds(), is_taken)) return from;
         for (Place place = from; place <= t_.at; ++place) {
-            const auto* asked = t_.log.event<events::AcquireCalled>(place);
+            const auto* requested = t_.log.event<events::AcquireCalled>(place);
             const auto* told = t_.log.event<events::GrantTold>(place);
-            if ((asked != nullptr && asked->lock == lock_) ||
+            if ((requested != nullptr && requested->lock == lock_) ||
                 (told != nullptr && told->lock == lock_))
                 return place;
         }
@@ -130,9 +130,10 @@ private:
     Place first_wait(Place from, Place to) const {
         std::multiset<sim::ProcessId> waiting;
         for (Place place = 0; place < to; ++place) {
-            const auto* asked = t_.log.event<events::AcquireCalled>(place);
+            const auto* requested = t_.log.event<events::AcquireCalled>(place);
             const auto* answer = t_.log.event<events::AcquireReturned>(place);
-            if (asked != nullptr && asked->lock == lock_) waiting.insert(t_.log.process(place));
+            if (requested != nullptr && requested->lock == lock_)
+                waiting.insert(t_.log.process(place));
             if (answer != nullptr && answer->lock == lock_)
                 (void)waiting.extract(t_.log.process(place));
             if (t_.log.world_event<sim::ProcessStopped>(place) != nullptr)

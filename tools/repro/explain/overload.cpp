@@ -24,9 +24,10 @@ Duration wait_for_processor(const Telling& t, Place place) {
     for (const PauseTale& pause : t.log.pauses())
         if (pause.process == server && pause.from < place)
             since = std::max(since, t.log.time(std::min(pause.to, place)));
-    for (const SpanTale& trouble : t.log.troubles())
-        if (trouble.process == taken->from && trouble.peer == server && trouble.from < place)
-            since = std::max(since, t.log.time(std::min(trouble.to, place)));
+    for (const SpanTale& link_fault : t.log.troubles())
+        if (link_fault.process == taken->from && link_fault.peer == server &&
+            link_fault.from < place)
+            since = std::max(since, t.log.time(std::min(link_fault.to, place)));
     return t.log.time(place) - since;
 }
 

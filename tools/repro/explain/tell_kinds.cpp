@@ -82,14 +82,14 @@ void tell_refused_renewal(Telling& t) {
 
 /// The violating event is the last of the late answers.
 void tell_late_answer(Telling& t) {
-    Place asked = nowhere;
+    Place requested = nowhere;
     if (const auto* moved = t.log.event<events::DeadlineMoved>(t.at)) {
-        asked = show_for_session<events::RenewalSent>(t, moved->session);
+        requested = show_for_session<events::RenewalSent>(t, moved->session);
         const Place received = show_for_session<events::RenewalReceived>(t, moved->session);
         const Place answered = show_for_session<events::RenewalAnswered>(t, moved->session);
-        const bool has_steps = asked < received && received < answered && answered != nowhere;
+        const bool has_steps = requested < received && received < answered && answered != nowhere;
         if (has_steps && (t.log.time(answered) - t.log.time(received)) * 2 >
-                             t.log.time(t.at) - t.log.time(asked)) {
+                             t.log.time(t.at) - t.log.time(requested)) {
             t.looks_like =
                 "servers that are slow to confirm a renewal which the leader has received";
             t.decide(received);
@@ -97,14 +97,14 @@ void tell_late_answer(Telling& t) {
         if (has_steps)
             return add_fact(
                 t, fmt::format("The last of them took {}, and spent {} of that at {}.",
-                               t.words.between(asked, t.at), t.words.between(received, answered),
-                               t.words.who(answered)));
+                               t.words.between(requested, t.at),
+                               t.words.between(received, answered), t.words.who(answered)));
     } else if (const auto* returned = t.log.event<events::ReleaseReturned>(t.at)) {
-        asked = show_for_session<events::ReleaseCalled>(t, returned->session);
+        requested = show_for_session<events::ReleaseCalled>(t, returned->session);
         show_for_session<events::Released>(t, returned->session);
     }
-    if (asked != nowhere)
-        add_fact(t, fmt::format("The last of them was last sent at {}.", t.words.when(asked)));
+    if (requested != nowhere)
+        add_fact(t, fmt::format("The last of them was last sent at {}.", t.words.when(requested)));
 }
 
 void tell_false_limit(Telling& t) {
@@ -199,12 +199,12 @@ void tell_repeated_effect(Telling& t) {
 /// Shows the last request of the worker that the evidence names, and what became of it.
 void tell_stalled_work(Telling& t) {
     const sim::ProcessId worker = t.subject();
-    const Place asked = last_of<events::AcquireCalled>(t, worker, t.at);
-    if (asked == nowhere) return;
-    t.step(asked, Rank::Needed);
+    const Place requested = last_of<events::AcquireCalled>(t, worker, t.at);
+    if (requested == nowhere) return;
+    t.step(requested, Rank::Needed);
     t.step(last_of<events::WriteSent>(t, worker, t.at), Rank::Linked);
-    t.troubles({worker}, asked, t.at, Rank::Linked);
-    t.elections(asked, t.at, Rank::Linked);
+    t.troubles({worker}, requested, t.at, Rank::Linked);
+    t.elections(requested, t.at, Rank::Linked);
     show_recent<events::AcquireReturned>(t, worker, 2);
     tell_stuck_call(t);
 }

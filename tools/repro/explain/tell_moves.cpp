@@ -68,7 +68,7 @@ Explanation tell_moves(const harness::Outcome& outcome, const scenario::Resolved
     std::vector<MoveNote> notes = notes_until(outcome, violation.at);
     // The judge's last note has what it knows about the cause.
     std::string facts;
-    if (!notes.empty() && notes.back().kind == NoteKind::Objection) {
+    if (!notes.empty() && notes.back().kind == NoteKind::AuditViolation) {
         facts = std::move(notes.back().step.text);
         notes.pop_back();
     }
@@ -161,9 +161,9 @@ void add_faults_of_moves(Explanation& told, const harness::Outcome& outcome,
                                         Phrases::listed(faults)));
     // Other moves can depose a leader, and each run ends with a minority that hangs.
     const std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
-    const bool is_calm = std::ranges::none_of(notes, is_fault_note, &MoveNote::kind) &&
-                         std::ranges::count(moves, Elect, &scenario::Move::kind) <= 1;
-    if (is_calm) add_sentence(told.cause, "It needs no fault.");
+    const bool is_fault_free = std::ranges::none_of(notes, is_fault_note, &MoveNote::kind) &&
+                               std::ranges::count(moves, Elect, &scenario::Move::kind) <= 1;
+    if (is_fault_free) add_sentence(told.cause, "It needs no fault.");
 }
 
 }  // namespace lockstep::repro

@@ -12,7 +12,7 @@ namespace lockstep::repro {
 namespace {
 
 /// Two judges may object at the same instant.
-Place note_of_objection(const Telling& t) {
+Place note_of_violation(const Telling& t) {
     for (Place place = 0; place < t.log.size(); ++place) {
         const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
         if (line != nullptr && line->tells(t.violation) && t.log.time(place) == t.violation.at)
@@ -24,7 +24,7 @@ Place note_of_objection(const Telling& t) {
 }  // namespace
 
 void tell_objection(Telling& t) {
-    const Place note = note_of_objection(t);
+    const Place note = note_of_violation(t);
     if (note != nowhere) {
         t.at = note;
         t.by_event = true;

@@ -18,8 +18,9 @@ namespace {
 Place last_request(const Telling& t) {
     const auto& named = t.focus.processes;
     for (Place place = t.at + 1; place-- > 0;) {
-        const auto* asked = t.log.event<events::AcquireCalled>(place);
-        if (asked == nullptr || (!t.focus.locks.empty() && !t.focus.locks.contains(asked->lock)))
+        const auto* requested = t.log.event<events::AcquireCalled>(place);
+        if (requested == nullptr ||
+            (!t.focus.locks.empty() && !t.focus.locks.contains(requested->lock)))
             continue;
         if (named.empty() || std::ranges::count(named, t.log.process(place)) > 0) return place;
     }
@@ -108,7 +109,7 @@ void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::Process
     const bool has_expired = session != nullptr && session->ended == freed &&
                              session->reason == events::EndReason::Expired;
     const Reserve reserve = reserve_of(t);
-    const Place asked = last_call_to_server(t, waiter, t.at);
+    const Place requested = last_call_to_server(t, waiter, t.at);
     // If the service has no queue, a waiter gets a free lock only by asking again.
     const bool has_queue =
         t.last<events::Queued>(t.at, [](const auto&, Place) { return true; }) != nowhere;
@@ -116,8 +117,8 @@ void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::Process
         t.violation.at - t.log.time(freed) <= reserve.lock_delay + reserve.retry) {
         t.pivot += reserve_text(t, reserve);
         t.looks_like = "a lock delay that lasts longer than a client may wait";
-    } else if (!has_queue && asked < freed) {
-        t.pivot += fmt::format(" {} last asked at {}.", t.name(waiter), t.words.when(asked));
+    } else if (!has_queue && requested < freed) {
+        t.pivot += fmt::format(" {} last asked at {}.", t.name(waiter), t.words.when(requested));
         t.looks_like = "a waiter that has not asked again since the lock became free";
     }
 }
@@ -157,27 +158,27 @@ void blame_last_hold(Telling& t, const HoldTale& hold, sim::ProcessId waiter) {
 
 void blame_wait(Telling& t) {
     const Place request = last_request(t);
-    const auto* asked = t.log.event<events::AcquireCalled>(request);
-    if (asked == nullptr) return;
+    const auto* requested = t.log.event<events::AcquireCalled>(request);
+    if (requested == nullptr) return;
     t.step(request, Rank::Needed);
     t.troubles({t.log.process(request)}, request, t.at, Rank::Linked);
     const HoldTale* last = nullptr;
     std::size_t grants = 0;
     for (const HoldTale& hold : t.log.holds()) {
         const Place began = std::min(hold.granted, hold.told);
-        if (hold.lock != asked->lock || began > t.at) continue;
+        if (hold.lock != requested->lock || began > t.at) continue;
         last = &hold;
         if (began > request) ++grants;
     }
     const Duration waited = t.violation.at - t.log.time(request);
     if (last == nullptr) {
         t.pivot =
-            fmt::format("No client has got {} since the run began.", t.words.lock(asked->lock));
+            fmt::format("No client has got {} since the run began.", t.words.lock(requested->lock));
         t.looks_like = "requests that fail or time out each time";
     } else if (grants > 1 && last->told <= t.at &&
                t.violation.at - t.log.time(last->told) < waited / 2) {
         t.pivot = fmt::format("While {} waited, {} was granted {} times.", t.words.who(request),
-                              t.words.lock(asked->lock), grants);
+                              t.words.lock(requested->lock), grants);
         t.looks_like = "a waiter that does not get its turn";
     } else {
         blame_last_hold(t, *last, t.log.process(request));

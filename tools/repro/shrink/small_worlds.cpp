@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t most_of_story = 4;
 
 /// The workers and locks of a story.
-struct Cast {
+struct Participants {
     std::set<sim::ProcessId> workers;
     std::set<std::uint32_t> clients;  ///< positions
     std::set<std::uint32_t> locks;
@@ -26,32 +26,35 @@ std::uint32_t client_position(const harness::Outcome& logged, sim::ProcessId pro
     return process.value - static_cast<std::uint32_t>(servers) - 1;
 }
 
-Cast cast_of(const Scenario& pinned, const harness::Outcome& logged, const Explanation& told) {
-    Cast cast;
+Participants participants_of(const Scenario& pinned, const harness::Outcome& logged,
+                             const Explanation& told) {
+    Participants participants;
     const auto add = [&](sim::ProcessId worker) {
         const std::uint32_t position = client_position(logged, sim::process_of(worker));
-        if (position >= pinned.cluster.clients || cast.workers.size() == most_of_story) return;
-        if (cast.clients.insert(position).second || sim::worker_slot(worker) > 0)
-            cast.workers.insert(worker);
-        if (sim::worker_slot(worker) > 0) cast.workers.erase(sim::process_of(worker));
+        if (position >= pinned.cluster.clients || participants.workers.size() == most_of_story)
+            return;
+        if (participants.clients.insert(position).second || sim::worker_slot(worker) > 0)
+            participants.workers.insert(worker);
+        if (sim::worker_slot(worker) > 0) participants.workers.erase(sim::process_of(worker));
     };
     for (const sim::ProcessId process : told.processes) add(process);
     for (const ExplainedStep& step : told.story | std::views::reverse) add(step.who());
     for (const LockId lock : told.locks | std::views::take(most_of_story))
-        cast.locks.insert(lock.value - 1);
-    if (cast.locks.empty()) cast.locks.insert(0);
-    return cast;
+        participants.locks.insert(lock.value - 1);
+    if (participants.locks.empty()) participants.locks.insert(0);
+    return participants;
 }
 
 /// Leaves out the faults that had not begun, or that hit other clients.
-Scenario with_faults_of(const Cast& cast, const Scenario& pinned, const harness::Outcome& logged) {
+Scenario with_faults_of(const Participants& participants, const Scenario& pinned,
+                        const harness::Outcome& logged) {
     std::set<std::uint32_t> kept;
     for (const harness::LoggedEvent& one : logged.log) {
         const auto* started =
             std::get_if<sim::FaultStarted>(std::get_if<sim::WorldEvent>(&one.what));
         if (started == nullptr) continue;
         const std::uint32_t position = client_position(logged, one.process);
-        if (position >= pinned.cluster.clients || cast.clients.contains(position))
+        if (position >= pinned.cluster.clients || participants.clients.contains(position))
             kept.insert(started->fault);
     }
     Scenario changed = pinned;
@@ -69,13 +72,16 @@ bool is_crowded(const Scenario& scenario) {
 
 std::vector<Scenario> small_worlds(const Scenario& pinned, const harness::Outcome& logged,
                                    const Explanation& told) {
-    const Cast cast = cast_of(pinned, logged, told);
-    const auto workers = static_cast<std::uint32_t>(std::max<std::size_t>(2, cast.workers.size()));
+    const Participants participants = participants_of(pinned, logged, told);
+    const auto workers =
+        static_cast<std::uint32_t>(std::max<std::size_t>(2, participants.workers.size()));
     std::vector<Scenario> worlds;
     for (const std::uint32_t clients : {workers, workers + 1})
-        for (const Scenario& faulty : {with_faults_of(cast, pinned, logged), pinned}) {
-            Scenario world = with_only(faulty, Member::Client, {std::from_range, cast.clients});
-            world = with_sessions(with_only(world, Member::Lock, {std::from_range, cast.locks}), 1);
+        for (const Scenario& faulty : {with_faults_of(participants, pinned, logged), pinned}) {
+            Scenario world =
+                with_only(faulty, Member::Client, {std::from_range, participants.clients});
+            world = with_sessions(
+                with_only(world, Member::Lock, {std::from_range, participants.locks}), 1);
             world.cluster.clients = clients;
             world.cluster.shards = std::min(world.cluster.shards, world.cluster.locks);
             if (!std::ranges::contains(worlds, world) && may_follow(pinned, world))

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t most_lines = 12;
 /// A run without any trouble shows at most so many lines of its first turn.
-constexpr std::size_t calm_lines = 6;
+constexpr std::size_t fault_free_lines = 6;
 
 bool is_main_event(const StoryLine& line) {
     return line.weight == Weight::Important && !line.is_routine;
@@ -139,7 +139,7 @@ void keep_elections(const std::vector<StoryLine>& lines, std::vector<bool>& keep
 }
 
 /// Tells the first turn and the highlights. A run without any grant has only its first lines.
-ShortStory calm_story(std::vector<StoryLine> lines) {
+ShortStory fault_free_story(std::vector<StoryLine> lines) {
     const bool has_turn = std::ranges::any_of(
         lines, [](const auto& line) { return line.highlight != Highlight::None; });
     std::size_t others = 0;
@@ -147,16 +147,16 @@ ShortStory calm_story(std::vector<StoryLine> lines) {
         if (is_highlight(line)) return false;
         const bool is_told =
             has_turn ? line.highlight == Highlight::FirstTurn : line.topic != LineTopic::World;
-        return !is_told || ++others > calm_lines;
+        return !is_told || ++others > fault_free_lines;
     });
-    return {.lines = std::move(lines), .is_calm = true};
+    return {.lines = std::move(lines), .is_fault_free = true};
 }
 
 }  // namespace
 
 ShortStory short_story(std::vector<StoryLine> lines, bool cut_off) {
     choose_highlights(lines);
-    if (std::ranges::none_of(lines, is_main_event)) return calm_story(std::move(lines));
+    if (std::ranges::none_of(lines, is_main_event)) return fault_free_story(std::move(lines));
     lines = with_expiries_together(main_events(std::move(lines)));
     const auto point = std::ranges::max_element(lines, {}, &StoryLine::point);
     if (!cut_off && point->point == StoryPoint::RefusedWrite &&

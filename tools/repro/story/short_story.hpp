@@ -11,7 +11,7 @@ struct ShortStory {
     std::vector<StoryLine> lines;
     std::size_t before = 0;  ///< main events that were left out before the lines
     std::size_t after = 0;
-    bool is_calm = false;  ///< nothing went wrong, so the lines are only a sample
+    bool is_fault_free = false;  ///< nothing went wrong, so the lines are only a sample
 };
 
 /// Chooses the few lines that lead to the point of a run: the first line with the highest

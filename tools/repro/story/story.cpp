@@ -104,7 +104,7 @@ void StoryWriter::shorten() {
         shown_.front().left_out = left_out_text({{"earlier events", story.before}});
     left_out_.clear();
     if (story.after > 0) left_out_["later events (see --story)"] = story.after;
-    is_calm_ = story.is_calm;
+    is_fault_free_ = story.is_fault_free;
 }
 
 std::string StoryWriter::finish() {
@@ -131,7 +131,7 @@ std::string StoryWriter::finish() {
               line.text);
     }
     if (!left_out_.empty()) print(text::Tone::Faint, "...", "", left_out_text(left_out_));
-    if (is_calm_ && !totals_.empty()) print(text::Tone::Faint, "...", "", summary());
+    if (is_fault_free_ && !totals_.empty()) print(text::Tone::Faint, "...", "", summary());
     return out;
 }
 

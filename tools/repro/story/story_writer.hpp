@@ -55,8 +55,8 @@ private:
     std::deque<StoryLine> before_;                        ///< shown if the next line is important
     std::size_t to_show_ = 0;  ///< lines still to show after the last important one
     std::map<std::string_view, std::uint64_t> totals_;  ///< grants and work of the whole run
-    bool is_calm_ = false;  ///< nothing went wrong, so the short story ends with a summary
-    bool cut_off_;          ///< the run did not finish
+    bool is_fault_free_ = false;  ///< nothing went wrong, so the short story ends with a summary
+    bool cut_off_;                ///< the run did not finish
 };
 
 }  // namespace lockstep::repro

@@ -45,7 +45,7 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
                  const std::string& how) {
     for (const StatedPromise& stated : plan.promises)
         if (std::ranges::count(names, stated.name) == 0) names.push_back(stated.name);
-    if (std::string open = unjudged_text(unjudged_exclusion(plan, evidence, names));
+    if (std::string open = unchecked_text(unchecked_exclusion(plan, evidence, names));
         !open.empty()) {
         open += how_to_declare_harmless;
         open.insert(0, "NOT EXERCISED: no run has failed, but mutual exclusion is not shown.\n");
@@ -55,23 +55,23 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
     std::string limits;
     if (evidence.has(Evidence::EndlessTurn))
         limits += " Some turns never ended, so only their beginning was tested.";
-    const bool judges_exclusion = (rules_behind(names) & only(Rule::Exclusion)) != 0;
-    if (judges_exclusion && !evidence.claims.empty())
+    const bool checks_exclusion = (rules_behind(names) & only(Rule::Exclusion)) != 0;
+    if (checks_exclusion && !evidence.claims.empty())
         limits += fmt::format(
             " Late calls were accepted because of a claim: {}. That protects them only if the next "
             "holder looks at it.",
             text::printable(joined(evidence.claims)));
-    if (judges_exclusion && plan.has_common_keys)
+    if (checks_exclusion && plan.has_common_keys)
         limits += " Declared: all holders choose the same idempotency keys.";
-    if (judges_exclusion && !plan.harmless.empty())
+    if (checks_exclusion && !plan.harmless.empty())
         limits += fmt::format(" Declared harmless: {}.", text::printable(joined(plan.harmless)));
     if (!limits.empty()) text += (how.empty() ? "." : "") + limits;
     text = text::wrapped(text, 0, report_width);
-    if (std::string unjudged = unjudged_text(unjudged_updates(evidence, names));
-        !unjudged.empty()) {
-        unjudged.pop_back();
-        show_despite_pass(unjudged);
-        text += "\n" + unjudged;
+    if (std::string unchecked = unchecked_text(unchecked_updates(evidence, names));
+        !unchecked.empty()) {
+        unchecked.pop_back();
+        show_despite_pass(unchecked);
+        text += "\n" + unchecked;
     }
     return {CheckResult::Kind::Held, [report = std::move(text)] { return report; }};
 }

@@ -28,13 +28,13 @@ Note Journal::note(Actor actor, Weight weight, std::string text) {
     return note(actor, weight, Text([kept = std::move(text)] { return kept; }));
 }
 
-void Journal::object(Objection objection) {
-    if (!would_hear(objection.rule)) return;
-    wanted_ &= static_cast<Rules>(~only(objection.rule));
-    std::erase(objection.notes, Note());
-    LOCKSTEP_ASSERT(!objection.notes.empty(), "{} has no story", objection.kind);
-    objections_.push_back(std::move(objection));
-    on_objection(objections_.back());
+void Journal::report(Violation violation) {
+    if (!would_hear(violation.rule)) return;
+    wanted_ &= static_cast<Rules>(~only(violation.rule));
+    std::erase(violation.notes, Note());
+    LOCKSTEP_ASSERT(!violation.notes.empty(), "{} has no story", violation.kind);
+    violations_.push_back(std::move(violation));
+    on_violation(violations_.back());
 }
 
 }  // namespace lockstep::tools::testing

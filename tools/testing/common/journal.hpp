@@ -40,10 +40,10 @@ enum class Note : std::uint32_t {};
 class Journal {
 public:
     enum class Weight : std::uint8_t {
-        Detail,   ///< told only if an objection names it
-        Lock,     ///< a grant or its end
-        Work,     ///< may explain a broken promise
-        Trouble,  ///< a call has failed, or a lock is lost
+        Detail,      ///< told only if an objection names it
+        Lock,        ///< a grant or its end
+        Work,        ///< may explain a broken promise
+        DrawnFault,  ///< a call has failed, or a lock is lost
         Fault,
     };
     using Text = std::function<std::string()>;
@@ -55,7 +55,7 @@ public:
         const std::string* key;   ///< null if the line is not about a key
         bool tells_loss = false;  ///< its worker has lost a lock
     };
-    struct Objection {
+    struct Violation {
         Rule rule;
         std::string kind;
         std::string harm;  ///< what went wrong
@@ -80,19 +80,19 @@ public:
 
     /// False if the test does not ask about the rule, or if the run has broken it before.
     bool would_hear(Rule rule) const { return (wanted_ & only(rule)) != 0; }
-    void object(Objection objection);
-    const std::vector<Objection>& objections() const { return objections_; }
+    void report(Violation violation);
+    const std::vector<Violation>& violations() const { return violations_; }
     /// The run is over, and what its workers do while they are unwound does not count.
     void close() { wanted_ = 0; }
 
 private:
     static constexpr std::size_t usual_lines = 64;
     virtual void on_line(const Line& /*line*/) {}
-    virtual void on_objection(const Objection& /*objection*/) {}
+    virtual void on_violation(const Violation& /*violation*/) {}
 
     Rules wanted_;
     std::vector<Line> lines_;
-    std::vector<Objection> objections_;
+    std::vector<Violation> violations_;
 };
 
 }  // namespace lockstep::tools::testing

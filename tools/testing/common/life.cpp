@@ -26,7 +26,7 @@ void Life::end(bool by_crash) {
     if (std::exchange(is_over_, true)) return;
     if (by_crash && std::ranges::count(strands_, true, &Strand::is_busy) > 0) {
         run_.evidence.add(Evidence::FaultMetWork);
-        run_.note(worker_, Journal::Weight::Trouble,
+        run_.note(worker_, Journal::Weight::DrawnFault,
                   [] { return std::string("dies in the middle of its turn"); });
     }
     for (Hold* hold : holds_) hold->lost = true, hold->life = nullptr;
@@ -175,7 +175,7 @@ Strand* Life::enter() {
     return strand;
 }
 
-void Life::on_trouble(Strand& strand) {
+void Life::on_link_fault(Strand& strand) {
     strand.turn.had_trouble = true;
     run_.evidence.add(Evidence::FaultMetWork);
 }

@@ -75,10 +75,10 @@ private:
 void Life::lose(Hold& hold) {
     if (std::exchange(hold.lost, true)) return;
     hold.lost_at = run_.now();
-    hold.loss = run_.note(worker_, Journal::Weight::Trouble,
+    hold.loss = run_.note(worker_, Journal::Weight::DrawnFault,
                           [&hold] { return "has lost " + hold.lock->name; });
     run_.mark_as_loss(hold.loss);
-    for (const auto& strand : strands_) on_trouble(*strand);
+    for (const auto& strand : strands_) on_link_fault(*strand);
     stir();
 }
 
@@ -161,7 +161,7 @@ std::optional<Lock> Life::ask(std::string_view name, std::string_view value,
         if (order != no_token) granted = grant(strand, lock, order, value);
         if (granted && !cancel.stop_requested()) return;
         granted.reset();
-        const Note note = run_.note(worker_, Journal::Weight::Trouble,
+        const Note note = run_.note(worker_, Journal::Weight::DrawnFault,
                                     [&lock] { return "does not get " + lock.name; });
         strand.turn.failed_acquire = {&lock, note, &strand};
     });

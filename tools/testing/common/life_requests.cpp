@@ -158,17 +158,17 @@ bool Life::find_grant_of_token(Request& request) const {
 Answer Life::finish(Strand& strand, Request& request) {
     if (!exchange(strand, request)) {
         request.timed_out = true;
-        request.unanswered = run_.note(worker_, Journal::Weight::Trouble, [&request] {
+        request.unanswered = run_.note(worker_, Journal::Weight::DrawnFault, [&request] {
             return fmt::format("gets no answer about {} in time", request.name);
         });
-        on_trouble(strand);
+        on_link_fault(strand);
         return {.timed_out = true};
     }
     if (request.accepted != true) {
-        run_.note(worker_, Journal::Weight::Trouble, [&request] {
+        run_.note(worker_, Journal::Weight::DrawnFault, [&request] {
             return fmt::format("hears that its request about {} is refused", request.name);
         });
-        on_trouble(strand);
+        on_link_fault(strand);
         return {.refused = true};
     }
     if (request.kind == Kind::Read || request.basis != nullptr || request.overwrites)

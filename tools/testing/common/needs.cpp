@@ -23,13 +23,13 @@ constexpr std::string_view advice_on_services =
     "    me.check(\"the reply is right\", !reply || *reply == expected);\n"
     "If the service only logs or counts, use me.note().\n";
 
-const char* words_for(Evidence::Unjudged writes) {
-    return writes == Evidence::Unjudged::WritesWithoutLock ? "outside of any lock"
-                                                           : "under different locks";
+const char* words_for(Evidence::Unchecked writes) {
+    return writes == Evidence::Unchecked::WritesWithoutLock ? "outside of any lock"
+                                                            : "under different locks";
 }
 
-const char* words_for(Evidence::UnjudgedCalls what) {
-    using enum Evidence::UnjudgedCalls;
+const char* words_for(Evidence::UncheckedCalls what) {
+    using enum Evidence::UncheckedCalls;
     switch (what) {
         case WithoutLock:
             return "calls after a failed acquire";
@@ -52,10 +52,10 @@ void add_calls(const Plan& plan, const Evidence& evidence, std::vector<Need>& ne
     const auto of_keys = [](std::uint64_t site) {
         return fmt::format("common keys at {:x}", site);
     };
-    for (const auto& [what, calls] : evidence.unjudged_calls)
+    for (const auto& [what, calls] : evidence.unchecked_calls)
         for (const auto& [site, name] : calls) {
             const std::string text = fmt::format("{}, such as \"{}\".", words_for(what), name);
-            if (what != Evidence::UnjudgedCalls::WithOwnKeys)
+            if (what != Evidence::UncheckedCalls::WithOwnKeys)
                 needs.push_back({fmt::format("{} at {:x}", words_for(what), site), true, false,
                                  text, advice_on_calls, true});
             else if (!plan.has_common_keys && !evidence.sites_with_common_keys.contains(site))
@@ -82,15 +82,15 @@ void add_calls(const Plan& plan, const Evidence& evidence, std::vector<Need>& ne
 void add_services(const Evidence& evidence, const std::vector<std::string>& names,
                   std::vector<Need>& needs) {
     // A check may judge what a service answers. The user says so by asking for that check.
-    std::set<std::type_index> judged = evidence.judged_services;
+    std::set<std::type_index> checked = evidence.checked_services;
     for (const auto& [service, check] : evidence.checks_of_replies)
-        if (std::ranges::contains(names, check)) judged.insert(service);
+        if (std::ranges::contains(names, check)) checked.insert(service);
     const auto subject = [](std::type_index service) {
         return fmt::format("service {}", service.name());
     };
-    for (const std::type_index service : judged) needs.push_back({subject(service), false, true});
+    for (const std::type_index service : checked) needs.push_back({subject(service), false, true});
     for (const auto& [service, call] : evidence.called_services)
-        if (!judged.contains(service))
+        if (!checked.contains(service))
             needs.push_back(
                 {subject(service), true, false,
                  fmt::format(
@@ -107,11 +107,11 @@ bool is_matcher(std::string_view name) {
            name == no_violation || name == "FENCE-1" || name == "FENCE-2";
 }
 
-void add_needs_of_matcher(const Evidence& evidence, const std::string& name, bool judges_beliefs,
+void add_needs_of_matcher(const Evidence& evidence, const std::string& name, bool checks_beliefs,
                           std::vector<Need>& needs) {
     const bool is_exclusion = name == mutual_exclusion || name == "FENCE-1";
     if (name == no_lost_update || name == "FENCE-2")
-        needs.push_back({"an update", true, evidence.has(Evidence::JudgedUpdate),
+        needs.push_back({"an update", true, evidence.has(Evidence::CheckedUpdate),
                          "no update could have been lost. That needs a key that two workers use, "
                          "and that one of them reads and then writes; or a call()"});
     if (is_exclusion)
@@ -124,8 +124,8 @@ void add_needs_of_matcher(const Evidence& evidence, const std::string& name, boo
                          "no worker held a lock while it wrote. Keep the result of acquire() in a "
                          "variable until the work is done"});
     if (is_exclusion)
-        needs.push_back({"shared work", !judges_beliefs && !lacks_lock,
-                         evidence.has(Evidence::JudgedExclusion),
+        needs.push_back({"shared work", !checks_beliefs && !lacks_lock,
+                         evidence.has(Evidence::CheckedExclusion),
                          "mutual exclusion could not fail. That needs a call() under a lock, or a "
                          "key that two workers write. State a promise of your own about other "
                          "work, and match it with Holds(\"its name\")"});
@@ -134,7 +134,7 @@ void add_needs_of_matcher(const Evidence& evidence, const std::string& name, boo
 }  // namespace
 
 std::vector<Need> needs_of(const Plan& plan, const Evidence& evidence,
-                           const std::vector<std::string>& names, bool judges_beliefs) {
+                           const std::vector<std::string>& names, bool checks_beliefs) {
     std::vector<Need> needs;
     for (std::size_t i = 0; i < plan.promises.size(); ++i) {
         const StatedPromise& promise = plan.promises[i];
@@ -147,7 +147,7 @@ std::vector<Need> needs_of(const Plan& plan, const Evidence& evidence,
                                promise.name)});
     }
     for (const std::string& name : names) {
-        add_needs_of_matcher(evidence, name, judges_beliefs, needs);
+        add_needs_of_matcher(evidence, name, checks_beliefs, needs);
         if (!is_matcher(name) && !std::ranges::contains(plan.promises, name, &StatedPromise::name))
             needs.push_back(
                 {"check " + name, true, evidence.checks.contains(name),
@@ -166,12 +166,12 @@ std::vector<Need> needs_of_random_faults(const Evidence& evidence,
              "no fault ever hit a worker's work. Raise run.faults_for, or use verify()"}};
 }
 
-std::vector<Need> unjudged_exclusion(const Plan& plan, const Evidence& evidence,
-                                     const std::vector<std::string>& names) {
+std::vector<Need> unchecked_exclusion(const Plan& plan, const Evidence& evidence,
+                                      const std::vector<std::string>& names) {
     std::vector<Need> needs;
     if ((rules_behind(names) & only(Rule::Exclusion)) == 0) return needs;
-    for (const auto& [what, key] : evidence.unjudged)
-        if (what != Evidence::Unjudged::EqualValues)
+    for (const auto& [what, key] : evidence.unchecked)
+        if (what != Evidence::Unchecked::EqualValues)
             needs.push_back({fmt::format("writes {}", words_for(what)), true, false,
                              fmt::format("writes of {} {}.", key, words_for(what)), "", true});
     add_calls(plan, evidence, needs);
@@ -179,12 +179,12 @@ std::vector<Need> unjudged_exclusion(const Plan& plan, const Evidence& evidence,
     return needs;
 }
 
-std::vector<Need> unjudged_updates(const Evidence& evidence,
-                                   const std::vector<std::string>& names) {
+std::vector<Need> unchecked_updates(const Evidence& evidence,
+                                    const std::vector<std::string>& names) {
     std::vector<Need> needs;
     if ((rules_behind(names) & only(Rule::Update)) == 0) return needs;
-    if (const auto key = evidence.unjudged.find(Evidence::Unjudged::EqualValues);
-        key != evidence.unjudged.end())
+    if (const auto key = evidence.unchecked.find(Evidence::Unchecked::EqualValues);
+        key != evidence.unchecked.end())
         needs.push_back(
             {"equal values", true, false,
              fmt::format("whether a repeated write of {} has the same value.", key->second)});
@@ -192,7 +192,7 @@ std::vector<Need> unjudged_updates(const Evidence& evidence,
     return needs;
 }
 
-std::string unjudged_text(const std::vector<Need>& needs) {
+std::string unchecked_text(const std::vector<Need>& needs) {
     // Sorted, because the order of sites and of types depends on the build.
     std::map<std::string_view, std::set<std::string>> texts_by_advice;
     for (const Need& need : needs)

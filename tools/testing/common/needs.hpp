@@ -26,10 +26,10 @@ inline constexpr std::string_view lack_of_rivals =
     "no two workers ever wanted one lock at the same time, so mutual exclusion could not fail. Add "
     "a worker, or hold the lock for longer";
 
-/// `names` are those of matchers and of the user's promises. With `judges_beliefs`, two workers
+/// `names` are those of matchers and of the user's promises. With `checks_beliefs`, two workers
 /// break mutual exclusion by believing that they hold one lock, so they need not write.
 std::vector<Need> needs_of(const Plan& plan, const Evidence& evidence,
-                           const std::vector<std::string>& names, bool judges_beliefs);
+                           const std::vector<std::string>& names, bool checks_beliefs);
 /// Random faults test a worker only if they hit its work.
 std::vector<Need> needs_of_random_faults(const Evidence& evidence,
                                          const std::vector<std::string>& names);
@@ -37,11 +37,12 @@ std::vector<Need> needs_of_random_faults(const Evidence& evidence,
 /// Begins each entry of a report about requests that may be harmless, or may break a promise.
 inline constexpr std::string_view not_judged = "Inconclusive: ";
 /// Returns a need for each such request that matters for mutual exclusion.
-std::vector<Need> unjudged_exclusion(const Plan& plan, const Evidence& evidence,
-                                     const std::vector<std::string>& names);
-std::vector<Need> unjudged_updates(const Evidence& evidence, const std::vector<std::string>& names);
+std::vector<Need> unchecked_exclusion(const Plan& plan, const Evidence& evidence,
+                                      const std::vector<std::string>& names);
+std::vector<Need> unchecked_updates(const Evidence& evidence,
+                                    const std::vector<std::string>& names);
 /// Lists the open ones, and then their advice. Returns "" if none is open.
-std::string unjudged_text(const std::vector<Need>& needs);
+std::string unchecked_text(const std::vector<Need>& needs);
 inline constexpr std::string_view how_to_declare_harmless =
     "If such a request does no harm without the lock, say so after workers():\n"
     "    .harmless(\"the beginning of its text or key\")";

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "tools/testing/common/call_judge.hpp"
-#include "tools/testing/common/end_judge.hpp"
-#include "tools/testing/common/promise_judge.hpp"
-#include "tools/testing/common/update_judge.hpp"
+#include "tools/testing/common/call_checker.hpp"
+#include "tools/testing/common/end_checker.hpp"
+#include "tools/testing/common/promise_checker.hpp"
+#include "tools/testing/common/update_checker.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -19,7 +19,7 @@ namespace lockstep::tools::testing {
 class Run : public Journal {
 public:
     /// All references must outlive the run.
-    Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Evidence& seen);
+    Run(const Plan& test, const Pace& fault_free, Setting world, Rules wanted, Evidence& seen);
 
     const NamedLock& lock_named(std::string_view name);
     Request& new_request();
@@ -35,8 +35,8 @@ public:
     std::vector<std::shared_ptr<Hold>> holds;  ///< keeps alive what requests point to
     std::vector<std::unique_ptr<Request>> requests;
     KeyStore store;
-    PromiseJudge promises;
-    EndJudge end;
+    PromiseChecker promises;
+    EndChecker end;
     std::size_t most_locks = SIZE_MAX;
     std::uint32_t strands = 0;
     std::uint64_t ids = 0;
@@ -46,8 +46,8 @@ public:
 private:
     void count(const Request& request);
 
-    UpdateJudge updates_;
-    CallJudge calls_;
+    UpdateChecker updates_;
+    CallChecker calls_;
 };
 
 }  // namespace lockstep::tools::testing

@@ -27,12 +27,12 @@ enum class Rank : std::uint8_t { Silent, Repeat, Other, Near, Turning, Needed };
 /// Decides which lines a story needs most.
 class Ranks {
 public:
-    Ranks(const Run& run, const Journal::Objection& objection)
+    Ranks(const Run& run, const Journal::Violation& violation)
         : run_(run),
-          last_(static_cast<std::size_t>(objection.notes.back())),
+          last_(static_cast<std::size_t>(violation.notes.back())),
           ranks_(run.lines().size() + 1, Rank::Other) {
         lower_repeats();
-        for (const Note note : objection.notes) raise(note, Rank::Needed);
+        for (const Note note : violation.notes) raise(note, Rank::Needed);
         for (std::size_t at = 1; at <= last_; ++at)
             if (line(at).weight == Journal::Weight::Fault) raise_around_fault(at);
         for (const auto& request : run.requests) raise_around(*request);
@@ -86,10 +86,10 @@ private:
     std::vector<Rank> ranks_;  ///< index: Note
 };
 
-std::string story_of(const Run& run, const Journal::Objection& objection) {
-    const Ranks ranks(run, objection);
+std::string story_of(const Run& run, const Journal::Violation& violation) {
+    const Ranks ranks(run, violation);
     std::vector<std::size_t> told;
-    for (auto at = static_cast<std::size_t>(objection.notes.back()); at > 0; --at)
+    for (auto at = static_cast<std::size_t>(violation.notes.back()); at > 0; --at)
         if (ranks.of(at) != Rank::Silent) told.push_back(at);
     const std::size_t all = told.size();
     if (all > lines_of_a_story) {
@@ -119,13 +119,13 @@ std::string story_of(const Run& run, const Journal::Objection& objection) {
 
 }  // namespace
 
-std::string report_of(const Run& run, const Journal::Objection& objection, const std::string& where,
+std::string report_of(const Run& run, const Journal::Violation& violation, const std::string& where,
                       const std::string& more_cause) {
     return fmt::format("FAIL {}  {}\n{}\n{}cause      {}\n", where,
-                       titles.at(static_cast<std::size_t>(objection.rule)),
-                       text::wrapped(text::printable(objection.harm), 0, report_width),
-                       story_of(run, objection),
-                       text::wrapped(text::printable(objection.cause + more_cause), column_of_cause,
+                       titles.at(static_cast<std::size_t>(violation.rule)),
+                       text::wrapped(text::printable(violation.harm), 0, report_width),
+                       story_of(run, violation),
+                       text::wrapped(text::printable(violation.cause + more_cause), column_of_cause,
                                      report_width));
 }
 

@@ -87,7 +87,7 @@ void add_marks(const Run& run, harness::Outcome& outcome) {
         if (mark.mark == to_string(harness::Mark::StaleWriteRefused)) mark.reached = refused;
     outcome.effects.add(harness::Effect::LateWritesRefused, refused);
     const bool has_accepted_one =
-        std::ranges::count(run.objections(), "stale-write", &Journal::Objection::kind) > 0;
+        std::ranges::count(run.violations(), "stale-write", &Journal::Violation::kind) > 0;
     if (refused > 0 || has_accepted_one) outcome.effects.add(harness::Effect::RunsWithLateWrite);
     marks.push_back({"worker-wrote", all});
     marks.push_back({"worker-wrote-under-lock", locked});
@@ -120,9 +120,9 @@ void leave_out_undemanded(const std::vector<std::string>& demands, const Evidenc
             outcome.effects.add(left_out);
 }
 
-std::string kind_of(const Journal::Objection& objection) {
-    const std::string kind = world::fingerprint_words(objection.kind, true);
-    return std::string(objection.is_about_end ? repro::at_end_kind : "") +
+std::string kind_of(const Journal::Violation& violation) {
+    const std::string kind = world::fingerprint_words(violation.kind, true);
+    return std::string(violation.is_about_end ? repro::at_end_kind : "") +
            (kind.empty() ? "unnamed" : kind);
 }
 
@@ -162,10 +162,10 @@ void Application::on_line(const Line& line) {
     recorder_.note(process_of(line.actor), "{}", text);
 }
 
-void Application::on_objection(const Objection& objection) {
-    page_of(objection.rule)
-        .violated(property_of(objection.rule), kind_of(objection),
-                  {world.now(), {}, recorder_.events()}, [&] { return objection.harm; });
+void Application::on_violation(const Violation& violation) {
+    page_of(violation.rule)
+        .violated(property_of(violation.rule), kind_of(violation),
+                  {world.now(), {}, recorder_.events()}, [&] { return violation.harm; });
 }
 
 properties::LedgerPage& Application::page_of(Rule rule) {
@@ -218,18 +218,18 @@ bool Application::wind_down() {
     return late_requests_ == 0 && end.is_over(settings.longest_wait(), false, settings.recoverable);
 }
 
-bool Application::has_judged(Rule rule) const {
-    const std::array was_judged{
-        evidence.has(Evidence::JudgedExclusion), evidence.has(Evidence::JudgedUpdate),
-        !evidence.promises.empty() || !evidence.checks.empty(), end.has_judged_end()};
-    return std::ranges::count(objections(), rule, &Objection::rule) > 0 ||
-           (was_judged.at(static_cast<std::size_t>(rule)) && would_hear(rule));
+bool Application::has_checked(Rule rule) const {
+    const std::array was_checked{
+        evidence.has(Evidence::CheckedExclusion), evidence.has(Evidence::CheckedUpdate),
+        !evidence.promises.empty() || !evidence.checks.empty(), end.has_checked_end()};
+    return std::ranges::count(violations(), rule, &Violation::rule) > 0 ||
+           (was_checked.at(static_cast<std::size_t>(rule)) && would_hear(rule));
 }
 
-bool Application::has_judged(PropertyId id) const {
+bool Application::has_checked(PropertyId id) const {
     const auto* found = std::ranges::find(properties_of_rules, id);
     return found != properties_of_rules.end() &&
-           has_judged(static_cast<Rule>(found - properties_of_rules.begin()));
+           has_checked(static_cast<Rule>(found - properties_of_rules.begin()));
 }
 
 void Application::name_locks(harness::Outcome& outcome) const {
@@ -248,15 +248,15 @@ void Application::report(harness::Outcome& outcome) {
                     job_->demands.empty() ? std::vector{std::string(no_violation)} : job_->demands,
                     settings.plan.size() > settings.listed_positions.size(), outcome);
     for (const Rule rule : {Rule::Exclusion, Rule::Update, Rule::Own, Rule::Deadlock})
-        if (has_judged(rule)) page_of(rule);
-    for (const Objection& one : objections()) {
+        if (has_checked(rule)) page_of(rule);
+    for (const Violation& one : violations()) {
         harness::WorkerFailure failure{property_of(one.rule), one.cause, {}, kind_of(one)};
         for (const Note note : one.notes)
             failure.notes.push_back({sim::SimTime() + line(note).at, process_of(line(note).actor),
                                      line(note).text(), line(note).tells_loss});
         outcome.worker_failures.push_back(std::move(failure));
     }
-    const bool has_deadlock = std::ranges::any_of(objections(), [](const Objection& one) {
+    const bool has_deadlock = std::ranges::any_of(violations(), [](const Violation& one) {
         return one.rule == Rule::Deadlock && kind_of(one) == "deadlock";
     });
     if (!job_->demands.empty())
@@ -264,8 +264,8 @@ void Application::report(harness::Outcome& outcome) {
     if (!evidence.has(Evidence::UsedToken))
         outcome.effects.add(harness::Effect::RunsWithoutFencing);
     job_->evidence.add(evidence);
-    const auto failed = std::ranges::find(objections(), failed_assertion, &Objection::kind);
-    if (failed != objections().end())
+    const auto failed = std::ranges::find(violations(), failed_assertion, &Violation::kind);
+    if (failed != violations().end())
         job_->story_of_assertion =
             report_of(*this, *failed, fmt::format("{} seed {}", plan.scenario, settings.seed));
 }

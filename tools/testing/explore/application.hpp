@@ -28,7 +28,7 @@ public:
     std::unique_ptr<sim::Program> make_store() override;
     bool wants_more_time() override { return end.wants_more_time(); }
     bool wind_down() override;
-    bool has_judged(properties::PropertyId id) const override;
+    bool has_checked(properties::PropertyId id) const override;
     void report(harness::Outcome& outcome) override;
     void name_locks(harness::Outcome& outcome) const override;
 
@@ -46,8 +46,8 @@ public:
 
 private:
     void on_line(const Line& line) override;
-    void on_objection(const Objection& objection) override;
-    bool has_judged(Rule rule) const;
+    void on_violation(const Violation& violation) override;
+    bool has_checked(Rule rule) const;
     /// Counts the one check of the rule, unless it is counted.
     properties::LedgerPage& page_of(Rule rule);
 

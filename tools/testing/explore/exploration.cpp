@@ -78,7 +78,7 @@ private:
     /// Runs further seeds until one fails as `counts` says. Returns that failure, or null.
     Failure* find(const std::function<bool(const Failure&)>& counts);
     harness::Outcome run_seed(std::uint64_t seed);
-    harness::Outcome judge_seed(std::uint64_t seed);
+    harness::Outcome check_seed(std::uint64_t seed);
     void count(const harness::Outcome& outcome);
     void require_repeat(std::uint64_t seed, std::uint64_t digest);
     /// Adds seeds while a demand is unmet. Returns why the runs prove too little, or "".
@@ -106,15 +106,16 @@ private:
     std::string repro_path_;             ///< if its run takes the place of the test's
     std::map<std::uint64_t, std::uint64_t> digests_;  ///< of the runs so far, by seed
     std::deque<Failure> failures_;
-    std::optional<Failure> doubtful_;  ///< the run that left the last check in doubt
-    Failure* blamed_ = nullptr;        ///< by the last check
+    std::optional<Failure> inconclusive_;  ///< the run that left the last check in doubt
+    Failure* blamed_ = nullptr;            ///< by the last check
 
     // What the runs so far have exercised.
     std::uint64_t runs_ = 0;
     Evidence evidence_;
     harness::Tally tally_{"", {}};
     /// Of settings that may be too tight, each with its seed.
-    std::vector<std::tuple<PropertyId, harness::OverallVerdict, std::uint64_t>> doubts_;
+    std::vector<std::tuple<PropertyId, harness::OverallVerdict, std::uint64_t>>
+        inconclusive_reasons_;
     Risks risks_;
 };
 
@@ -201,17 +202,17 @@ Exploration::Failure* Exploration::find(const std::function<bool(const Failure&)
 /// The outcome raises no demands, because those depend on the matchers.
 harness::Outcome Exploration::run_seed(std::uint64_t seed) {
     harness::Outcome outcome;
-    with_last_words([seed, this] { return last_words(seed); }, [&] { outcome = judge_seed(seed); });
+    with_last_words([seed, this] { return last_words(seed); }, [&] { outcome = check_seed(seed); });
     outcome.raised.clear();
     outcome.shown.clear();
     return outcome;
 }
 
-harness::Outcome Exploration::judge_seed(std::uint64_t seed) {
+harness::Outcome Exploration::check_seed(std::uint64_t seed) {
     ++runs_;
     job_->evidence = {};
     job_->story_of_assertion.clear();
-    harness::Outcome outcome = harness::judged_run(scenario_, seed);
+    harness::Outcome outcome = harness::checked_run(scenario_, seed);
     count(outcome);
     digests_[seed] = outcome.digest;
     const std::size_t known = failures_.size();
@@ -247,18 +248,18 @@ void Exploration::count(const harness::Outcome& outcome) {
     evidence_.add(job_->evidence);
     for (const properties::Report& report : outcome.reports) {
         if (report.id == PropertyId::Fence2 && harness::shows_promise(outcome, report))
-            evidence_.add(Evidence::JudgedUpdate);
+            evidence_.add(Evidence::CheckedUpdate);
         if (doubt_about(report) != nullptr)
-            doubts_.emplace_back(report.id,
-                                 harness::doubts_of_runs(harness::tally_of_run(outcome, {})),
-                                 outcome.seed);
+            inconclusive_reasons_.emplace_back(
+                report.id, harness::why_runs_are_inconclusive(harness::tally_of_run(outcome, {})),
+                outcome.seed);
     }
     risks_.late_write |= outcome.effects[harness::Effect::RunsWithLateWrite] > 0;
     risks_.grant_at_risk |= outcome.effects[harness::Effect::RunsWithGrantAtRisk] > 0;
 }
 
 void Exploration::require_repeat(std::uint64_t seed, std::uint64_t digest) {
-    if (invalid_.empty() && harness::judged_run(scenario_, seed).digest != digest)
+    if (invalid_.empty() && harness::checked_run(scenario_, seed).digest != digest)
         invalid_ = fmt::format("seed {} {}", seed, why_no_repeat());
 }
 
@@ -285,10 +286,10 @@ CheckResult Exploration::check(std::vector<std::string> names) {
     if (!invalid_.empty()) return saying(Invalid, "INVALID: " + invalid_);
     harness::OverallVerdict verdict;
     if (failure != nullptr) verdict.add(Status::Failed, repro::to_string(failure->why));
-    for (const auto& [id, of_run, seed] : doubts_)
+    for (const auto& [id, of_run, seed] : inconclusive_reasons_)
         if (is_demanded(names, id, "", evidence_)) {
             verdict.merge(of_run, fmt::format("INCONCLUSIVE: seed {}: ", seed));
-            if (blamed_ == nullptr) blamed_ = &doubtful_.emplace(Failure{{id, ""}, seed});
+            if (blamed_ == nullptr) blamed_ = &inconclusive_.emplace(Failure{{id, ""}, seed});
         }
     const bool is_in_doubt = verdict.status() == Status::Inconclusive;
     if (!lack.empty()) verdict.add(Status::Inconclusive, "NOT EXERCISED: " + lack);
@@ -328,7 +329,7 @@ std::string Exploration::settle(const std::vector<std::string>& names,
     const harness::Settled settled =
         harness::settle(std::span(&tally, 1), is_one_run_ ? nullptr : &further);
     tally_.trials() = tally.trials();
-    const std::vector<Need> listed_later = unjudged_exclusion(plan_, evidence_, names);
+    const std::vector<Need> listed_later = unchecked_exclusion(plan_, evidence_, names);
     std::string vaguest;
     for (const harness::SettledDemand& one : settled.demands(0)) {
         if (one.state != harness::SettledDemand::State::Unmet) continue;
@@ -400,20 +401,20 @@ std::string Exploration::tell(Failure& failure) const {
                        ? harness::failing_control_of(scenario_, run_seed(scenario_), run_seed)
                        : std::nullopt;
     if (control && control->lacks_failure_of(failure.why.property)) control.reset();
-    const repro::FailureToTell asked{
+    const repro::FailureToTell requested{
         control ? &control->scenario : &scenario_, {}, failure.seed, failure.why};
     repro::ShrunkFailure told;
     if (shrinks_) {
         repro::ShrinkOptions options;
         options.budget = std::chrono::minutes(2);
         options.most_tries = most_shrinking_tries;
-        told = repro::shrink_and_explain(asked, options);
+        told = repro::shrink_and_explain(requested, options);
         if (told.facts.doubt.empty()) failure.shrunk = told.repro;
     } else {
-        told.shrunk.scenario = *asked.scenario;
+        told.shrunk.scenario = *requested.scenario;
         told.shrunk.seed = told.facts.seed = failure.seed;
         told.facts.scenario = scenario_.name;
-        repro::tell_without_repro(asked, told);
+        repro::tell_without_repro(requested, told);
     }
     if (control) told.facts.control = control_text(*control);
     // The line below shows this very story again.

@@ -66,8 +66,7 @@ std::optional<Error> add_faults(scenario::Scenario& scenario, const std::vector<
         for (std::string word; words >> word;)
             sets.push_back(fmt::format("fault[{}].{}", scenario.faults.size(), word));
         if (const auto error = scenario::apply_sets(scenario, sets)) return wrong(error->message);
-        if (const auto objection = harness::check_service(scenario))
-            return wrong(objection->message);
+        if (const auto refusal = harness::check_service(scenario)) return wrong(refusal->message);
     }
     return std::nullopt;
 }
@@ -100,10 +99,10 @@ Result<scenario::Scenario> load_with(const Plan& plan, const std::vector<std::st
 }
 
 Pace pace_of(const Plan& plan, const Setting& setting, const std::string& last_words) {
-    Ground ground{plan, setting};
-    ground.wanted = only(Rule::Own) | only(Rule::Deadlock);
-    with_last_words([&] { return last_words; }, [&] { Runner(ground).measure_pace(); });
-    return ground.pace;
+    SearchState search{plan, setting};
+    search.wanted = only(Rule::Own) | only(Rule::Deadlock);
+    with_last_words([&] { return last_words; }, [&] { Runner(search).measure_pace(); });
+    return search.pace;
 }
 
 void add_job(const std::string& name, const std::shared_ptr<Job>& job) {
@@ -118,7 +117,7 @@ void add_job(const std::string& name, const std::shared_ptr<Job>& job) {
     scenario::Scenario& scenario = loaded.value();
     scenario.story = fmt::format("The worker {} in the scenario {}.", name, scenario.name);
     scenario.name = scenario.workload.worker = name;
-    if (const auto objection = scenario::check(scenario)) throw wrong(objection->message);
+    if (const auto refusal = scenario::check(scenario)) throw wrong(refusal->message);
     harness::OwnWorker worker = worker_for(name, job);
     worker.scenario = scenario::to_toml(scenario);
     harness::own_workers().push_back(std::move(worker));
@@ -184,7 +183,7 @@ void demand_evidence(const Plan& plan, Evidence evidence, const std::vector<std:
         need.is_raised &= has_random_faults;
         needs.push_back(std::move(need));
     }
-    for (Need& need : unjudged_exclusion(plan, evidence, names)) {
+    for (Need& need : unchecked_exclusion(plan, evidence, names)) {
         need.text = fmt::format("mutual exclusion is inconclusive: {} {}{}", need.text, need.advice,
                                 how_to_declare_harmless);
         need.text = joined(words_in(need.text), " ");
@@ -196,7 +195,7 @@ void demand_evidence(const Plan& plan, Evidence evidence, const std::vector<std:
         if (need.is_met)
             result.shown.push_back(need.subject);
         else if (need.is_raised)
-            result.raised.push_back({need.is_final ? DemandKind::Unjudged : DemandKind::Evidence,
+            result.raised.push_back({need.is_final ? DemandKind::Unchecked : DemandKind::Evidence,
                                      need.subject, need.text});
 }
 

@@ -22,8 +22,8 @@ std::vector<std::string> kinds_left_out(Faults kinds) {
     return left_out;
 }
 
-std::vector<std::string> sampled_things(const Coverage& covered, const Ground& ground,
-                                        const AllOrders::Limits& limits) {
+std::vector<std::string> sampled_things(const Coverage& covered, const SearchState& search,
+                                        const AllInterleavings::Limits& limits) {
     std::vector<std::string> sampled;
     if (covered.has_sampled_loop)
         sampled.push_back("loops after " + counted(limits.rounds, "round"));
@@ -32,8 +32,8 @@ std::vector<std::string> sampled_things(const Coverage& covered, const Ground& g
     if (!limits.mixes_tasks) sampled.emplace_back("the order of a worker's tasks");
     if (covered.has_sampled_values)
         sampled.push_back("random(n) beyond " + counted(limits.values, "value"));
-    if (ground.longest_timer > limits.latency) sampled.emplace_back("how sleeps and waits overlap");
-    if (ground.habits.read_clocks) sampled.emplace_back("the times on the clocks");
+    if (search.longest_timer > limits.latency) sampled.emplace_back("how sleeps and waits overlap");
+    if (search.habits.read_clocks) sampled.emplace_back("the times on the clocks");
     return sampled;
 }
 
@@ -43,16 +43,16 @@ std::string up_to(std::uint64_t faults) {
     return faults == 0 ? "no fault" : "up to " + counted(faults, "fault");
 }
 
-std::string coverage_text(const Coverage& covered, const Ground& ground,
-                          const AllOrders::Limits& limits) {
+std::string coverage_text(const Coverage& covered, const SearchState& search,
+                          const AllInterleavings::Limits& limits) {
     const auto finished = static_cast<std::uint64_t>(covered.finished_faults);
     std::string text =
-        fmt::format("all orders of {}, {} and {}", counted(ground.plan.turns.size(), "worker"),
+        fmt::format("all orders of {}, {} and {}", counted(search.plan.turns.size(), "worker"),
                     counted(limits.turns, "turn"), up_to(finished));
     if (covered.random_runs > 0)
         text += ", and " + counted(covered.random_runs, "longer random run");
     text += ".";
-    if (const auto left_out = kinds_left_out(ground.kinds); !left_out.empty())
+    if (const auto left_out = kinds_left_out(search.kinds); !left_out.empty())
         text += " Left out: " + joined(left_out) + ".";
     if (covered.has_narrowed)
         text +=
@@ -64,7 +64,7 @@ std::string coverage_text(const Coverage& covered, const Ground& ground,
             "verify({{.faults = {2}}}).",
             counted(finished + 1, "fault"), counted(covered.runs_of_last_search, "run"),
             finished + 1);
-    if (const auto sampled = sampled_things(covered, ground, limits); !sampled.empty())
+    if (const auto sampled = sampled_things(covered, search, limits); !sampled.empty())
         text += " Only sampled: " + joined(sampled) + ".";
     if (covered.swept_in_loops < covered.calls_in_loops)
         text += fmt::format(" Of {} in later rounds, {} met each single fault.",
@@ -74,13 +74,13 @@ std::string coverage_text(const Coverage& covered, const Ground& ground,
         text += fmt::format(
             " Because of at_end, no fault met {} that only the stop of the workers brought.",
             counted(covered.spared_after_stop, "call"));
-    if (ground.habits.read_clocks && limits.faults > 0 &&
+    if (search.habits.read_clocks && limits.faults > 0 &&
         (limits.faults < faults_of_an_early_loss || covered.random_runs == 0))
         text += " No grant ended within half a lease.";
-    if (ground.habits.read_clocks)
+    if (search.habits.read_clocks)
         text += fmt::format(
             " Wall clocks differed by {}, and no clock drifted or jumped.",
-            ground.skew > Duration() ? "up to " + text::span_text(ground.skew) : "nothing");
+            search.skew > Duration() ? "up to " + text::span_text(search.skew) : "nothing");
     return text;
 }
 

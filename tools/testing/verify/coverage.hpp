@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/testing/verify/all_orders.hpp"
+#include "tools/testing/verify/all_interleavings.hpp"
 #include "tools/testing/verify/moves.hpp"
 
 #include <cstdint>
@@ -24,8 +24,8 @@ struct Coverage {
 };
 
 /// "all orders of 3 workers, 3 turns and up to 2 faults, and ...". `limits` has the wanted faults.
-std::string coverage_text(const Coverage& covered, const Ground& ground,
-                          const AllOrders::Limits& limits);
+std::string coverage_text(const Coverage& covered, const SearchState& search,
+                          const AllInterleavings::Limits& limits);
 
 /// "no fault", "up to 2 faults"
 std::string up_to(std::uint64_t faults);

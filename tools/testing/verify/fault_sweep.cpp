@@ -22,12 +22,12 @@ constexpr std::uint32_t rounds_of_a_sweep = 3;
 
 }  // namespace
 
-FaultSweep::FaultSweep(Ground& ground)
-    : ground_(ground), reach_(std::max(least_reach, 3 * (calls_of_a_turn(ground) + 1))) {}
+FaultSweep::FaultSweep(SearchState& search)
+    : search_(search), reach_(std::max(least_reach, 3 * (calls_of_a_turn(search) + 1))) {}
 
 Faults FaultSweep::missing_at(const Step& step) const {
-    const auto struck = ground_.struck.find(step.place);
-    return step.possible & ~(struck == ground_.struck.end() ? 0 : struck->second);
+    const auto injected = search_.injected.find(step.place);
+    return step.possible & ~(injected == search_.injected.end() ? 0 : injected->second);
 }
 
 std::vector<FaultSweep::Step> FaultSweep::open_steps() const {
@@ -49,9 +49,9 @@ std::vector<FaultSweep::Step> FaultSweep::open_steps() const {
     return open;
 }
 
-FaultSweep::Strike FaultSweep::far_look() const {
+FaultSweep::Injection FaultSweep::far_look() const {
     return {.step = std::min(farthest_look,
-                             reaches_of_a_far_look * reach_ + 2 * ground_.pace.calls_to_goals)};
+                             reaches_of_a_far_look * reach_ + 2 * search_.pace.calls_to_goals)};
 }
 
 std::vector<FaultSweep::Step> FaultSweep::late_steps() const {
@@ -65,31 +65,32 @@ std::vector<FaultSweep::Step> FaultSweep::late_steps() const {
     return late;
 }
 
-std::vector<FaultSweep::Strike> FaultSweep::strikes_at(const Step& step) const {
-    std::vector<Strike> strikes;
+std::vector<FaultSweep::Injection> FaultSweep::injects_at(const Step& step) const {
+    std::vector<Injection> injections;
     for (const Fault fault : all_faults) {
         if ((missing_at(step) & only(fault)) == 0) continue;
         const bool is_delay = fault == Fault::Pause || fault == Fault::Late;
         for (std::uint64_t length = 0; length < (is_delay ? lengths_of_a_delay : 1); ++length)
-            strikes.push_back({step.number, step.after_stop, fault, length});
+            injections.push_back({step.number, step.after_stop, fault, length});
     }
-    return strikes;
+    return injections;
 }
 
 /// A delay ends just after the next holder has begun, in the middle of its turn, or after that
 /// turn.
-Duration FaultSweep::length_of(const Strike& strike) const {
-    if (strike.fault != Fault::Pause && strike.fault != Fault::Late) return {};
-    const Duration lease = ground_.setting.lease;
+Duration FaultSweep::length_of(const Injection& injection) const {
+    if (injection.fault != Fault::Pause && injection.fault != Fault::Late) return {};
+    const Duration lease = search_.setting.lease;
     const Duration turn =
-        std::max(ground_.pace.longest_turn, ground_.pace.finishers == 0 ? lease : Duration());
+        std::max(search_.pace.longest_turn, search_.pace.finishers == 0 ? lease : Duration());
     const std::array<Duration, lengths_of_a_delay> more{milliseconds(1), turn / 2, turn + lease};
-    return (strike.fault == Fault::Late ? ground_.request_timeout : lease) + more.at(strike.length);
+    return (injection.fault == Fault::Late ? search_.request_timeout : lease) +
+           more.at(injection.length);
 }
 
 std::string FaultSweep::name() const {
-    return fmt::format("F{}.{}.{}.{}", strike_.step, strike_.after_stop ? 1 : 0,
-                       static_cast<int>(strike_.fault), strike_.length);
+    return fmt::format("F{}.{}.{}.{}", injection_.step, injection_.after_stop ? 1 : 0,
+                       static_cast<int>(injection_.fault), injection_.length);
 }
 
 bool FaultSweep::repeat(std::string_view name) {
@@ -102,37 +103,37 @@ bool FaultSweep::repeat(std::string_view name) {
     }
     const auto [step, after_stop, fault, length] = numbers;
     if (!name.empty() || fault > all_faults.size() || length >= lengths_of_a_delay) return false;
-    strike_ = {step, after_stop != 0, static_cast<Fault>(fault), length};
+    injection_ = {step, after_stop != 0, static_cast<Fault>(fault), length};
     return true;
 }
 
 std::uint64_t FaultSweep::rewind() {
-    ground_.rounds = rounds_of_a_sweep;
+    search_.rounds = rounds_of_a_sweep;
     steps_before_stop_ = steps_after_stop_ = 0;
-    if (strike_.fault == Fault::None) steps_.clear();
+    if (injection_.fault == Fault::None) steps_.clear();
     return 0;
 }
 
 void FaultSweep::on_step(const IdealWorld& world, Move& step, bool after_stop) {
     const std::uint64_t number = after_stop ? steps_after_stop_++ : steps_before_stop_++;
-    if (strike_.fault == Fault::None) {
+    if (injection_.fault == Fault::None) {
         Step& seen = steps_.emplace_back(Step{number, after_stop, step.strand->in_loop,
                                               world.place_of(step), world.path_of(step)});
         seen.is_late = world.end.turns() > 0 || number >= reach_;
         for (const Fault fault : all_faults)
-            seen.possible |= world.can_strike(step, fault) ? only(fault) : 0;
-    } else if (strike_.step == number && strike_.after_stop == after_stop &&
-               world.can_strike(step, strike_.fault)) {
-        step.fault = strike_.fault;
-        step.lasts = length_of(strike_);
+            seen.possible |= world.can_inject(step, fault) ? only(fault) : 0;
+    } else if (injection_.step == number && injection_.after_stop == after_stop &&
+               world.can_inject(step, injection_.fault)) {
+        step.fault = injection_.fault;
+        step.lasts = length_of(injection_);
     }
 }
 
 bool FaultSweep::steer(IdealWorld& world) {
-    world.calm_down();
+    world.stop_faults();
     world.after_stop = [this, &world](Move& step) { on_step(world, step, true); };
     // After a fault, the next holder gets a whole turn.
-    const std::uint64_t last = reach_ + (strike_.after_stop ? 0 : strike_.step);
+    const std::uint64_t last = reach_ + (injection_.after_stop ? 0 : injection_.step);
     while (steps_before_stop_ < last && !world.has_failed()) {
         const std::vector<Move>& moves = world.moves();
         // Turns without any call make no steps.

@@ -25,25 +25,25 @@ public:
         Faults possible = 0;
         bool is_late = false;  ///< after the first turn, or beyond the reach of the first run
     };
-    struct Strike {
+    struct Injection {
         std::uint64_t step = 0;
         bool after_stop = false;
         Fault fault = Fault::None;  ///< None: the run only looks that far
         std::uint64_t length = 0;   ///< which of the fault's lengths
     };
 
-    explicit FaultSweep(Ground& ground);
+    explicit FaultSweep(SearchState& search);
 
     /// After a run without a strike: its first step at each place that has not met all faults.
     /// Steps outside of loops come first, then the last rounds, and then rounds all over the loops.
     std::vector<Step> open_steps() const;
     /// The run without a fault that goes on for hundreds of turns.
-    Strike far_look() const;
+    Injection far_look() const;
     /// After that run: the late steps that take a path for the first time.
     std::vector<Step> late_steps() const;
     /// Returns the runs that the step still needs.
-    std::vector<Strike> strikes_at(const Step& step) const;
-    void aim(const Strike& strike) { strike_ = strike; }
+    std::vector<Injection> injects_at(const Step& step) const;
+    void aim(const Injection& injection) { injection_ = injection; }
     /// Aims at the run of that name. Returns false if it is no such name.
     bool repeat(std::string_view name);
 
@@ -58,11 +58,11 @@ public:
 private:
     void on_step(const IdealWorld& world, Move& step, bool after_stop);
     Faults missing_at(const Step& step) const;
-    Duration length_of(const Strike& strike) const;
+    Duration length_of(const Injection& injection) const;
 
-    Ground& ground_;
+    SearchState& search_;
     const std::uint64_t reach_;  ///< so many steps cover a turn of each kind of worker
-    Strike strike_;
+    Injection injection_;
     std::vector<Step> steps_;
     std::uint64_t steps_before_stop_ = 0;
     std::uint64_t steps_after_stop_ = 0;

@@ -33,7 +33,7 @@ bool concerns_only_explore(std::string_view key) {
     return std::ranges::any_of(beginnings, [&](auto start) { return key.starts_with(start); });
 }
 
-std::string fit_to_setting(Ground& ground, std::string_view key, std::string_view value,
+std::string fit_to_setting(SearchState& search, std::string_view key, std::string_view value,
                            bool& has_timeout) {
     if (key == "service" && !is_one_of(value, {"raft", "lockstepd"}))
         return fmt::format(
@@ -50,8 +50,8 @@ std::string fit_to_setting(Ground& ground, std::string_view key, std::string_vie
         return fmt::format("{}: found \"{}\"; verify() expects one time from 100ms on, such as 10s",
                            key, value);
     has_timeout |= key != "lease.ttl";
-    if (key == "lease.ttl") ground.setting.lease = *time;
-    if (key != "lease.ttl" || !has_timeout) ground.request_timeout = *time;
+    if (key == "lease.ttl") search.setting.lease = *time;
+    if (key != "lease.ttl" || !has_timeout) search.request_timeout = *time;
     return "";
 }
 
@@ -63,8 +63,8 @@ std::optional<Duration> time_in(std::string_view text) {
     return time && *time >= Duration() && *time <= seconds(1'000'000'000) ? time : std::nullopt;
 }
 
-std::string fit_to_plan(Ground& ground) {
-    const Plan& plan = ground.plan;
+std::string fit_to_plan(SearchState& search) {
+    const Plan& plan = search.plan;
     if (!plan.mistake.empty()) return plan.mistake;
     if (plan.turns.empty()) return "verify() needs your own workers; add .workers(...)";
     if (!is_one_of(plan.scenario, {"chaos", "calm", "chaos-on-lockstepd", "lockstepd-chaos"}))
@@ -78,10 +78,10 @@ std::string fit_to_plan(Ground& ground) {
     bool has_timeout = false;
     for (const std::string_view setting : plan.changes.settings) {
         const std::size_t equals = std::min(setting.find('='), setting.size());
-        std::string objection =
-            fit_to_setting(ground, setting.substr(0, equals),
+        std::string refusal =
+            fit_to_setting(search, setting.substr(0, equals),
                            setting.substr(std::min(equals + 1, setting.size())), has_timeout);
-        if (!objection.empty()) return objection;
+        if (!refusal.empty()) return refusal;
     }
     return "";
 }

@@ -12,7 +12,7 @@ namespace lockstep::tools::testing {
 
 /// Takes the lease and the timeout from the test's settings. Each function returns why verify()
 /// must refuse, or "".
-std::string fit_to_plan(Ground& ground);
+std::string fit_to_plan(SearchState& search);
 std::string objection_to(const Bounds& bounds);
 std::string objection_to(const Plan& plan, const std::vector<std::string>& names);
 

@@ -28,13 +28,13 @@ std::vector<Workers> groups_in(const Run& run) {
     return groups;
 }
 
-std::uint64_t calls_of_a_turn(const Ground& ground) {
-    if (ground.cast == all_workers) return ground.pace.calls_around_a_turn;
+std::uint64_t calls_of_a_turn(const SearchState& search) {
+    if (search.participants == all_workers) return search.pace.calls_around_a_turn;
     std::map<std::size_t, std::uint64_t> by_kind;
-    for (std::size_t worker = 0; worker < ground.plan.turns.size(); ++worker) {
-        if ((ground.cast & (1U << worker)) == 0) continue;
-        std::uint64_t& most = by_kind[ground.plan.first_of_kind[worker]];
-        most = std::max(most, ground.pace.calls_with_tasks.at(worker));
+    for (std::size_t worker = 0; worker < search.plan.turns.size(); ++worker) {
+        if ((search.participants & (1U << worker)) == 0) continue;
+        std::uint64_t& most = by_kind[search.plan.first_of_kind[worker]];
+        most = std::max(most, search.pace.calls_with_tasks.at(worker));
     }
     std::uint64_t calls = 0;
     for (const auto& [kind, most] : by_kind) calls += most;

@@ -15,6 +15,6 @@ namespace lockstep::tools::testing {
 std::vector<Workers> groups_in(const Run& run);
 
 /// Returns about how many calls the workers of Ground::cast make while each ends one turn.
-std::uint64_t calls_of_a_turn(const Ground& ground);
+std::uint64_t calls_of_a_turn(const SearchState& search);
 
 }  // namespace lockstep::tools::testing

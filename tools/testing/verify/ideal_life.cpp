@@ -74,7 +74,7 @@ void IdealLife::start() {
     sites_of_tasks_.clear();
     first.in_loop = first.has_news = false;
     has_looked_ = always_looks_;
-    first.fiber.emplace(world_.ground.stacks, [this] {
+    first.fiber.emplace(world_.search.stacks, [this] {
         if (world_.is_stopping())
             exit();
         else
@@ -86,14 +86,14 @@ void IdealLife::start() {
 
 void IdealLife::launch(Strand& strand, std::function<void()> body) {
     IdealStrand& task = ideal(strand);
-    task.fiber.emplace(world_.ground.stacks, std::move(body));
+    task.fiber.emplace(world_.search.stacks, std::move(body));
     task.call = Call::Wake;
     task.earliest = world_.now();
     if (Strand* parent = current()) {
         count(ideal(*parent), Unnamed::Spawn);
         task.in_loop = task.is_task_of_loop = ideal(*parent).in_loop;
         task.calls.begin_after(ideal(*parent).calls);
-        world_.ground.has_tasks = true;
+        world_.search.has_tasks = true;
     }
 }
 
@@ -158,7 +158,7 @@ std::uint64_t IdealLife::digest(bool without_history) const {
 // Waiting
 
 void IdealLife::count(IdealStrand& strand, Named kind, std::string_view name, std::uint64_t site) {
-    strand.in_loop = strand.calls.count(kind, name, world_.ground.rounds, site);
+    strand.in_loop = strand.calls.count(kind, name, world_.search.rounds, site);
     if (strand.is_task) {
         const bool is_new_site = site != 0 && std::ranges::count(sites_of_tasks_, site) == 0;
         if (is_new_site) sites_of_tasks_.push_back(site);
@@ -171,7 +171,7 @@ void IdealLife::count(IdealStrand& strand, Named kind, std::string_view name, st
 }
 
 void IdealLife::count(IdealStrand& strand, Unnamed kind) const {
-    strand.in_loop = strand.calls.count(kind, world_.ground.rounds) || strand.is_task_of_loop;
+    strand.in_loop = strand.calls.count(kind, world_.search.rounds) || strand.is_task_of_loop;
     world_.trace(strand.calls.place());
 }
 
@@ -179,7 +179,7 @@ void IdealLife::wait(IdealStrand& strand, Call call, Duration after, Duration li
     const Duration now = world_.now();
     const Duration least = strand.in_loop && call != Call::Wake ? latency_in_loops : Duration();
     if (limit != Duration::max())
-        world_.ground.longest_timer = std::max(world_.ground.longest_timer, limit);
+        world_.search.longest_timer = std::max(world_.search.longest_timer, limit);
     LOCKSTEP_ASSERT(strand.call == Call::None && call != Call::None,
                     "a strand waits for one call at a time");
     strand.call = call;
@@ -194,7 +194,7 @@ void IdealLife::wait(IdealStrand& strand, Call call, Duration after, Duration li
 void IdealLife::pass_time(Strand& strand, Duration time) {
     IdealStrand& one = ideal(strand);
     count(one, Unnamed::Sleep);
-    world_.ground.longest_timer = std::max(world_.ground.longest_timer, time);
+    world_.search.longest_timer = std::max(world_.search.longest_timer, time);
     wait(one, Call::Wake, one.in_loop && time == Duration() ? latency_in_loops : time);
 }
 
@@ -285,7 +285,7 @@ void IdealLife::give_back(Strand& strand, Hold& hold) {
 std::optional<Leader> IdealLife::follow(Strand& strand, const NamedLock& lock, Token seen,
                                         Duration limit, const std::stop_token& cancel) {
     IdealStrand& one = ideal(strand);
-    world_.ground.habits.read_names = world_.ground.habits.observe = true;
+    world_.search.habits.read_names = world_.search.habits.observe = true;
     count(one, Named::Observe, lock.name);
     one.lock = &lock;
     one.seen = seen;
@@ -367,7 +367,7 @@ bool IdealLife::exchange(Strand& strand, Request& request) {
     }
     if (request.timed_out) {
         remember(Event::Failure);
-        wait(one, Call::Wake, world_.ground.request_timeout);
+        wait(one, Call::Wake, world_.search.request_timeout);
         return false;
     }
     remember(Event::Result, request.accepted == true ? request.saw | 1U : 2);
@@ -378,7 +378,7 @@ bool IdealLife::exchange(Strand& strand, Request& request) {
 // What needs no other machine
 
 Duration IdealLife::local_time() {
-    world_.ground.habits.read_names = true;
+    world_.search.habits.read_names = true;
     on_look(Look::Once);
     const Duration time = world_.read_clock();
     remember(Event::Result, static_cast<std::uint64_t>(time.ns));
@@ -396,7 +396,7 @@ Duration IdealLife::wall_time() {
 std::uint64_t IdealLife::draw(std::uint64_t count) {
     bool in_loop = true;
     if (Strand* strand = current())
-        in_loop = ideal(*strand).calls.count(Unnamed::Random, world_.ground.rounds, count) ||
+        in_loop = ideal(*strand).calls.count(Unnamed::Random, world_.search.rounds, count) ||
                   ideal(*strand).is_task_of_loop;
     world_.trace(count);
     const std::uint64_t number = world_.pick(worker(), count, in_loop, spread(history_));
@@ -409,7 +409,7 @@ bool IdealLife::is_told_to_stop() const {
 }
 
 const std::string& IdealLife::name() const {
-    world_.ground.habits.read_names = true;
+    world_.search.habits.read_names = true;
     return Life::name();
 }
 

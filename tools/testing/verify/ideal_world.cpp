@@ -15,8 +15,8 @@ namespace {
 using What = Move::What;
 using Waits = IdealStrand::Call;
 
-constexpr Duration shortest_calm_rest = milliseconds(500);
-constexpr Duration longest_calm_rest = seconds(600);
+constexpr Duration shortest_fault_free_rest = milliseconds(500);
+constexpr Duration longest_fault_free_rest = seconds(600);
 constexpr std::uint64_t steps_to_cut_short = 60;
 constexpr std::uint64_t steps_after_last_fault = 300;
 
@@ -26,10 +26,10 @@ Journal::Text saying_only(const char* text) {
 
 }  // namespace
 
-IdealWorld::IdealWorld(Ground& common, Dice& dice, std::uint64_t turns)
+IdealWorld::IdealWorld(SearchState& common, Dice& dice, std::uint64_t turns)
     : Run(common.plan, common.pace, common.setting, common.wanted, common.evidence),
-      cast(common.cast),
-      ground(common),
+      participants(common.participants),
+      search(common),
       dice_(dice),
       turns_left_(turns),
       machines_(plan.turns.size()) {
@@ -43,8 +43,8 @@ IdealWorld::~IdealWorld() {
     lives_.clear();
 }
 
-void IdealWorld::on_objection(const Objection& objection) {
-    if (watcher) watcher(&objection);
+void IdealWorld::on_violation(const Violation& violation) {
+    if (watcher) watcher(&violation);
 }
 
 std::vector<sim::NamedFiber> IdealWorld::fibers() const {
@@ -75,7 +75,7 @@ std::vector<Move>& IdealWorld::moves() {
         if (life != nullptr) life->list(moves_);
         const bool starts = is_stopping()
                                 ? life != nullptr && !machine.has_exited && !life->holds().empty()
-                                : turns_left_ > 0 && (cast & (1U << worker)) != 0;
+                                : turns_left_ > 0 && (participants & (1U << worker)) != 0;
         if (machine.is_resting && starts)
             moves_.push_back({What::Start, worker, is_stopping() ? now_ : machine.starts_at});
     }
@@ -104,8 +104,8 @@ bool IdealWorld::holds_a_lock(const IdealLife& life) const {
     return std::ranges::count(table_, &life, &Entry::life) > 0;
 }
 
-bool IdealWorld::can_strike(const Move& step, Fault fault) const {
-    if ((ground.kinds & only(fault)) == 0) return false;
+bool IdealWorld::can_inject(const Move& step, Fault fault) const {
+    if ((search.kinds & only(fault)) == 0) return false;
     const Waits call = step.strand->call;
     switch (fault) {
         case Fault::LostLease:
@@ -141,7 +141,7 @@ bool IdealWorld::has_fresh_twin(Actor worker) const {
 }
 
 std::uint64_t IdealWorld::kind_of(Actor worker) const {
-    return ground.habits.read_names ? worker : plan.first_of_kind[worker];
+    return search.habits.read_names ? worker : plan.first_of_kind[worker];
 }
 
 std::uint64_t IdealWorld::digest(bool without_histories) const {
@@ -166,12 +166,12 @@ std::uint64_t IdealWorld::digest(bool without_histories) const {
         if (lock.last_token == no_token) continue;
         std::uint64_t hash = hash_words(lock.hash, lock.last_token);
         for (const Hold* former :
-             ground.habits.observe ? std::span(lock.former) : std::span<const Hold* const>())
+             search.habits.observe ? std::span(lock.former) : std::span<const Hold* const>())
             if (former != nullptr) hash = hash_words(hash, former->worker, hash_of(former->value));
         tokens += hash;
     }
     return hash_words(workers, store.digest(), memory.of_all, digest_of_shared(), turns_left_,
-                      tokens, ids, ground.habits.read_clocks ? now_.ns : 0);
+                      tokens, ids, search.habits.read_clocks ? now_.ns : 0);
 }
 
 /// Where the value is not known, the order of all steps that could have changed it stands for it.
@@ -202,8 +202,8 @@ void IdealWorld::play(const Move& move) {
                                 move.strand->call != Waits::None,
                             "only a strand that waits in a running process can make a step");
             if (move.fault != Fault::None)
-                ++faults_, ground.struck[place_of(move)] |= only(move.fault);
-            if (move.fault != Fault::None && move.fault <= Fault::LostLease) return strike(move);
+                ++faults_, search.injected[place_of(move)] |= only(move.fault);
+            if (move.fault != Fault::None && move.fault <= Fault::LostLease) return inject(move);
             move.life->step(*move.strand, move);
             return rest_if_idle(move.worker);
         case What::Expire:
@@ -245,18 +245,19 @@ void IdealWorld::rest_if_idle(Actor worker) {
     const bool has_worked = machine.life == nullptr || machine.life->has_worked();
     const bool can_wait =
         has_read_clock || std::ranges::count(machines_, false, &Machine::is_resting) > 0;
-    const Duration longer =
-        can_wait && phase_ != Phase::Steered ? machine.calm_rest * 3 / 2 : machine.calm_rest;
-    machine.calm_rest =
-        std::clamp(has_worked ? Duration() : longer, shortest_calm_rest, longest_calm_rest);
-    machine.starts_at = now_ + (phase_ == Phase::Steered ? dice_.rest(worker) : machine.calm_rest);
+    const Duration longer = can_wait && phase_ != Phase::Steered ? machine.fault_free_rest * 3 / 2
+                                                                 : machine.fault_free_rest;
+    machine.fault_free_rest = std::clamp(has_worked ? Duration() : longer, shortest_fault_free_rest,
+                                         longest_fault_free_rest);
+    machine.starts_at =
+        now_ + (phase_ == Phase::Steered ? dice_.rest(worker) : machine.fault_free_rest);
 }
 
 Duration IdealWorld::shortest_grant() const {
     return dice_.ends_grants_early() ? Duration() : setting.lease / 2;
 }
 
-void IdealWorld::strike(const Move& move) {
+void IdealWorld::inject(const Move& move) {
     IdealLife& life = *move.life;
     Duration lease_ends = now_ + setting.lease;
     if (move.fault == Fault::LostLease) {
@@ -393,17 +394,17 @@ void IdealWorld::land(Request& request) {
 Duration IdealWorld::lead_of_clock(Actor worker) {
     std::optional<Duration>& lead = machines_[worker].lead_of_clock;
     if (lead) return *lead;
-    const bool is_ahead = ground.skew > Duration() && pick(worker, 2, false, worker) == 1;
+    const bool is_ahead = search.skew > Duration() && pick(worker, 2, false, worker) == 1;
     if (is_ahead)
-        note(worker, Weight::Trouble, [skew = ground.skew] {
+        note(worker, Weight::DrawnFault, [skew = search.skew] {
             return fmt::format("has a wall clock that is {} ahead", text::span_text(skew));
         });
-    return lead.emplace(is_ahead ? ground.skew : Duration());
+    return lead.emplace(is_ahead ? search.skew : Duration());
 }
 
 /// A step that reads the clock moves it on by 1 us, so no two steps read the same time.
 Duration IdealWorld::read_clock() {
-    ground.habits.read_clocks = true;
+    search.habits.read_clocks = true;
     if (!std::exchange(clock_was_read_, true)) now_ += microseconds(1);
     return now_;
 }
@@ -415,14 +416,14 @@ std::uint64_t IdealWorld::pick(Actor worker, std::uint64_t count, bool in_loop,
 
 // The end of a run
 
-void IdealWorld::calm_down() {
-    phase_ = Phase::Calm;
+void IdealWorld::stop_faults() {
+    phase_ = Phase::FaultFree;
     turns_left_ = UINT64_MAX;
     for (Machine& machine : machines_)
-        machine.starts_at = std::clamp(machine.starts_at, now_, now_ + shortest_calm_rest);
+        machine.starts_at = std::clamp(machine.starts_at, now_, now_ + shortest_fault_free_rest);
 }
 
-bool IdealWorld::play_calmly() {
+bool IdealWorld::play_without_faults() {
     if (has_failed() || moves().empty()) return false;
     play(Move(earliest(moves_)));
     return true;
@@ -437,21 +438,21 @@ bool IdealWorld::has_trouble() const {
            });
 }
 
-void IdealWorld::finish(std::uint64_t calm_calls) {
-    calm_down();
+void IdealWorld::finish(std::uint64_t fault_free_calls) {
+    stop_faults();
     const bool has_goals =
         plan.has(StatedPromise::When::AtEnd) || plan.has(StatedPromise::When::Eventually);
     turns_left_ = 0;
     while (has_trouble())
-        if (!play_calmly()) break;
+        if (!play_without_faults()) break;
     if (has_goals) {
-        calm_down();
-        cast = all_workers;
-        end.on_calm();
-        for (const std::uint64_t calls = end.calls() + calm_calls; end.calls() < calls;)
-            if (!play_calmly()) break;
+        stop_faults();
+        participants = all_workers;
+        end.on_fault_free();
+        for (const std::uint64_t calls = end.calls() + fault_free_calls; end.calls() < calls;)
+            if (!play_without_faults()) break;
         while (!has_failed() && end.wants_more_time())
-            if (!play_calmly()) now_ += longest_calm_rest;
+            if (!play_without_faults()) now_ += longest_fault_free_rest;
     }
     phase_ = Phase::Stopping;
     while (!has_failed()) {
@@ -467,7 +468,7 @@ void IdealWorld::finish(std::uint64_t calm_calls) {
 /// Nobody starts again after the stop, so a turn may now wait for ever. That is no slip.
 void IdealWorld::finish_after_last_fault() {
     const std::uint64_t last_step = steps_ + steps_after_last_fault + 4 * pace.calls_around_a_turn;
-    while (steps_ < last_step && play_calmly()) {
+    while (steps_ < last_step && play_without_faults()) {
     }
 }
 
@@ -475,7 +476,7 @@ void IdealWorld::cut_short() {
     phase_ = Phase::Stopping;
     const auto is_busy = [](const Machine& machine) { return !machine.is_resting; };
     for (std::uint64_t left = steps_to_cut_short; left > 0; --left)
-        if (std::ranges::none_of(machines_, is_busy) || !play_calmly()) return;
+        if (std::ranges::none_of(machines_, is_busy) || !play_without_faults()) return;
 }
 
 }  // namespace lockstep::tools::testing

@@ -17,19 +17,19 @@ namespace lockstep::tools::testing {
 /// moves of its choice, and then lets the run end calmly.
 class IdealWorld final : public Run {
 public:
-    IdealWorld(Ground& common, Dice& dice, std::uint64_t turns);
+    IdealWorld(SearchState& common, Dice& dice, std::uint64_t turns);
     ~IdealWorld() override;
     IdealWorld(const IdealWorld&) = delete;
     IdealWorld& operator=(const IdealWorld&) = delete;
 
     Duration now() const override { return now_; }
-    bool has_failed() const { return !objections().empty(); }
+    bool has_failed() const { return !violations().empty(); }
 
     /// Returns all that can happen next without a further fault. Valid until the next call.
     std::vector<Move>& moves();
     static const Move& earliest(const std::vector<Move>& moves);
     /// True if this fault can strike instead of, or within, the step.
-    bool can_strike(const Move& step, Fault fault) const;
+    bool can_inject(const Move& step, Fault fault) const;
     void play(const Move& move);
     /// Stands for the step's call in the code of its kind of worker, and for its round.
     std::uint64_t place_of(const Move& step) const;
@@ -51,25 +51,25 @@ public:
     std::vector<sim::NamedFiber> fibers() const;
 
     /// From now on, there are no faults, and the earliest move comes first.
-    void calm_down();
+    void stop_faults();
     /// Returns false if nothing can happen, or if the run has failed.
-    bool play_calmly();
+    bool play_without_faults();
     /// Lets the faults end and the workers make so many more calls. Then judges the end.
-    void finish(std::uint64_t calm_calls);
+    void finish(std::uint64_t fault_free_calls);
     /// Ends a run whose future is known. That is quicker than unwinding its workers.
     void cut_short();
 
     /// A longer run with so many calls after the faults has missed the same goal. Zero: not tried.
     std::uint64_t calls_in_vain = 0;
-    Workers cast;               ///< the workers that may begin a turn
+    Workers participants;       ///< the workers that may begin a turn
     bool is_measuring = false;  ///< this run gives the Pace
     /// May give a fault to a step after the workers were told to stop.
     std::function<void(Move& step)> after_stop;
     /// Is called before each move and at each objection.
-    std::function<void(const Objection* objection)> watcher;
+    std::function<void(const Violation* violation)> watcher;
 
     // For IdealLife.
-    Ground& ground;
+    SearchState& search;
     bool is_stopping() const { return phase_ == Phase::Stopping; }
     std::uint64_t kind_of(Actor worker) const;
     Duration latency(Actor worker) {
@@ -100,14 +100,14 @@ public:
     void on_shared_by(std::uint64_t history) { shared_order_ = hash_words(shared_order_, history); }
 
 private:
-    enum class Phase : std::uint8_t { Steered, Calm, Stopping };
+    enum class Phase : std::uint8_t { Steered, FaultFree, Stopping };
     struct Machine {
         IdealLife* life = nullptr;  ///< null before its start, and after a crash
         bool has_run = false;
         bool is_resting = true;
         bool has_exited = false;
         Duration starts_at{};
-        Duration calm_rest{};
+        Duration fault_free_rest{};
         std::optional<Duration> lead_of_clock{};
     };
     struct Entry {
@@ -120,10 +120,10 @@ private:
         Duration arrives;
     };
 
-    void on_objection(const Objection& objection) override;
+    void on_violation(const Violation& violation) override;
     void start(Actor worker);
     Duration shortest_grant() const;
-    void strike(const Move& move);
+    void inject(const Move& move);
     void resume(IdealLife& life);
     void expire(IdealLife& life);
     void rest_if_idle(Actor worker);

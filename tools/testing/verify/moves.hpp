@@ -4,7 +4,7 @@
 #include "tools/testing/common/evidence.hpp"
 #include "tools/testing/common/plan.hpp"
 #include "tools/testing/common/records.hpp"
-#include "tools/testing/common/update_judge.hpp"
+#include "tools/testing/common/update_checker.hpp"
 
 #include <array>
 #include <cstdint>
@@ -94,7 +94,7 @@ struct Habits {
 };
 
 /// What the runs of one search have in common.
-struct Ground {
+struct SearchState {
     const Plan& plan;
     Setting setting{seconds(10)};
     Duration request_timeout = seconds(10);
@@ -103,11 +103,12 @@ struct Ground {
     Rules wanted = all_rules;
     Faults kinds = ~Faults{0};
     Duration skew{};
-    Workers cast = all_workers;  ///< the others begin no turn before the faults are over
+    Workers participants = all_workers;  ///< the others begin no turn before the faults are over
     /// For each IdealWorld::place_of() a step, the faults that have struck there in any run.
-    std::unordered_map<std::uint64_t, Faults> struck{};
+    std::unordered_map<std::uint64_t, Faults> injected{};
     Pace pace{};
-    std::uint64_t longest_calm = 0;  ///< the most calls without a fault that a goal has needed
+    std::uint64_t longest_fault_free =
+        0;  ///< the most calls without a fault that a goal has needed
     Evidence evidence{};
     Habits habits{};
     Duration longest_timer{};  ///< of the sleeps and limited waits that any run has seen

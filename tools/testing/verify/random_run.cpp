@@ -1,6 +1,6 @@
 #include "tools/testing/verify/random_run.hpp"
 
-#include "tools/testing/verify/all_orders.hpp"
+#include "tools/testing/verify/all_interleavings.hpp"
 #include "tools/testing/verify/groups.hpp"
 
 #include <algorithm>
@@ -28,27 +28,27 @@ T one_of(Prng& prng, const std::array<T, N>& values) {
 
 /// An endless turn may first reach a line after thousands of calls. Only some runs go that far, so
 /// that the number of runs, and not that distance, decides how long they take.
-std::uint64_t calls_to_cover(const Ground& ground, std::uint64_t number) {
-    const std::uint64_t calls = calls_of_a_turn(ground);
+std::uint64_t calls_to_cover(const SearchState& search, std::uint64_t number) {
+    const std::uint64_t calls = calls_of_a_turn(search);
     // Odd, because runs with even numbers strike long jobs in another way.
     const std::uint64_t one_in = (calls / calls_of_a_short_turn) | 1U;
-    if (!has_late_calls(ground) || number % one_in == 2) return calls;
-    return std::min(calls, std::max(ground.pace.most_calls, calls_of_a_short_turn));
+    if (!has_late_calls(search) || number % one_in == 2) return calls;
+    return std::min(calls, std::max(search.pace.most_calls, calls_of_a_short_turn));
 }
 
 }  // namespace
 
-RandomRun::RandomRun(Ground& ground, std::uint64_t number, std::uint32_t faults)
-    : ground_(ground), number_(number), ends_grants_early_(faults >= faults_of_an_early_loss) {
+RandomRun::RandomRun(SearchState& search, std::uint64_t number, std::uint32_t faults)
+    : search_(search), number_(number), ends_grants_early_(faults >= faults_of_an_early_loss) {
     Prng prng(hash_words(number, 1));
-    const std::uint64_t calls = calls_to_cover(ground, number);
+    const std::uint64_t calls = calls_to_cover(search, number);
     const std::uint64_t few_turns = std::max<std::uint64_t>(24, 4 * (calls + 1));
     length_ = few_turns * one_of(prng, std::array<std::uint64_t, 6>{1, 2, 3, 4, 6, 12});
     rarity_ = std::uint64_t{4} << prng.below(5);
     kinds_ = prng.below(2) == 0 ? UINT64_MAX : prng.next();
     rarity_in_loops_ = std::max(rarity_, length_ / 8);
     // Work that goes on where it broke off lets one run strike a good part of its rounds.
-    if (const std::uint64_t job = std::max(calls, ground.pace.calls_to_goals);
+    if (const std::uint64_t job = std::max(calls, search.pace.calls_to_goals);
         job > calls_of_a_long_job && number % 2 == 0) {
         length_ = 4 * job;
         rarity_ = rarity_in_loops_ = 4;
@@ -57,20 +57,20 @@ RandomRun::RandomRun(Ground& ground, std::uint64_t number, std::uint32_t faults)
     has_outages_ = prng.below(4) == 0;
     longest_latency_ =
         one_of(prng, std::array{milliseconds(1), milliseconds(5), milliseconds(100)});
-    const Duration long_rest = std::max(seconds(10), ground.pace.enough_work / 2);
+    const Duration long_rest = std::max(seconds(10), search.pace.enough_work / 2);
     longest_rest_ = one_of(
         prng, std::array{milliseconds(1), milliseconds(50), seconds(1), seconds(1), long_rest});
 }
 
 std::uint64_t RandomRun::rewind() {
-    ground_.rounds = rounds_before_a_loop;
+    search_.rounds = rounds_before_a_loop;
     faults_ = Prng(hash_words(number_, 2));
-    luck_.clear();
+    random_.clear();
     calls_.clear();
     names_.clear();
     landmark_ = 0;
-    for (std::size_t worker = 0; worker < ground_.plan.turns.size(); ++worker)
-        luck_.push_back(
+    for (std::size_t worker = 0; worker < search_.plan.turns.size(); ++worker)
+        random_.push_back(
             {Prng(hash_words(number_, 3, worker, timing_)), Prng(hash_words(number_, 4, worker))});
     if (!is_placed_) placed_.clear();
     return UINT64_MAX;
@@ -78,15 +78,15 @@ std::uint64_t RandomRun::rewind() {
 
 std::uint64_t RandomRun::pick(Actor worker, std::uint64_t count, bool /*in_loop*/,
                               std::uint64_t /*salt*/) {
-    return luck_[worker].picks.below(count);
+    return random_[worker].picks.below(count);
 }
 
 Duration RandomRun::latency(Actor worker) {
-    return luck_[worker].times.between(Duration(), longest_latency_);
+    return random_[worker].times.between(Duration(), longest_latency_);
 }
 
 Duration RandomRun::rest(Actor worker) {
-    return luck_[worker].times.between(Duration(), longest_rest_);
+    return random_[worker].times.between(Duration(), longest_rest_);
 }
 
 Token RandomRun::token_step(std::uint32_t lock) {
@@ -97,14 +97,14 @@ Token RandomRun::token_step(std::uint32_t lock) {
 }
 
 Duration RandomRun::draw_length(Fault fault) {
-    const Duration limit = fault == Fault::Late ? ground_.request_timeout : ground_.setting.lease;
+    const Duration limit = fault == Fault::Late ? search_.request_timeout : search_.setting.lease;
     if (fault == Fault::LostLease) {
         // The lease has run out by now in a third of these faults.
         return std::max(faults_.between(Duration(), limit * 3 / 2) - limit / 2, Duration());
     }
     if (faults_.below(4) == 0) return faults_.between(Duration(), limit);
     // Most harm is done just after others have taken over, or have finished a turn.
-    const Duration turn = ground_.pace.longest_turn;
+    const Duration turn = search_.pace.longest_turn;
     return limit + faults_.between(Duration(), one_of(faults_, std::array{longest_latency_ * 8,
                                                                           turn * 2, limit * 2}));
 }
@@ -116,7 +116,7 @@ std::uint64_t RandomRun::kind_of_call(const IdealStrand& strand) {
 }
 
 void RandomRun::draw_fault(const IdealWorld& world, Move& move) {
-    Luck& luck = luck_[move.worker];
+    Randomness& random = random_[move.worker];
     const std::uint64_t call = kind_of_call(*move.strand);
     auto seen =
         std::ranges::lower_bound(calls_, call, {}, [](const auto& one) { return one.first; });
@@ -124,20 +124,20 @@ void RandomRun::draw_fault(const IdealWorld& world, Move& move) {
     const std::uint32_t nth = ++seen->second;
     if (is_placed_) {
         for (const Placed& one : placed_)
-            if (one.call == call && one.nth == nth && world.can_strike(move, one.fault))
+            if (one.call == call && one.nth == nth && world.can_inject(move, one.fault))
                 move.fault = one.fault, move.lasts = one.lasts;
         return;
     }
     Fault fault = Fault::None;
-    if (luck.outage != Fault::None && world.can_strike(move, luck.outage)) {
-        fault = std::exchange(luck.outage, Fault::None);
+    if (random.outage != Fault::None && world.can_inject(move, random.outage)) {
+        fault = std::exchange(random.outage, Fault::None);
     } else {
         if (faults_.below(move.strand->in_loop ? rarity_in_loops_ : rarity_) != 0) return;
         const std::uint64_t kind = faults_.below(all_faults.size());
         fault = static_cast<Fault>(kind + 1);
-        if (((kinds_ >> kind) & 1U) == 0 || !world.can_strike(move, fault)) return;
+        if (((kinds_ >> kind) & 1U) == 0 || !world.can_inject(move, fault)) return;
     }
-    if (has_outages_ && fault >= Fault::Lost && faults_.below(4) != 0) luck.outage = fault;
+    if (has_outages_ && fault >= Fault::Lost && faults_.below(4) != 0) random.outage = fault;
     move.fault = fault;
     move.lasts = draw_length(fault);
     placed_.push_back({call, nth, fault, move.lasts});
@@ -174,7 +174,7 @@ bool RandomRun::fails_with(Shrinking& now, std::vector<Placed> faults, std::uint
     std::swap(timing_, timing);
     auto world = now.runner.run(*this);
     if (world->has_failed() &&
-        world->objections().front().kind == now.failed->objections().front().kind)
+        world->violations().front().kind == now.failed->violations().front().kind)
         return now.failed = std::move(world), true;
     placed_ = std::move(faults);
     timing_ = timing;

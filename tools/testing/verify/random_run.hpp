@@ -16,7 +16,7 @@ namespace lockstep::tools::testing {
 class RandomRun final : public Script {
 public:
     /// `faults` is the bound of the search of all orders. This run has more, unless it is zero.
-    RandomRun(Ground& ground, std::uint64_t number, std::uint32_t faults);
+    RandomRun(SearchState& search, std::uint64_t number, std::uint32_t faults);
 
     /// After the run has failed, leaves out the faults that the failure does not need. Returns the
     /// run that remains. Stops early at a run with at most `few_enough` faults.
@@ -42,7 +42,7 @@ private:
         Duration lasts;
     };
     /// Each worker has its own numbers, so that it changes little if another one's fault is gone.
-    struct Luck {
+    struct Randomness {
         Prng times;
         Prng picks;
         Fault outage = Fault::None;  ///< the fault of its last request
@@ -57,7 +57,7 @@ private:
     void draw_fault(const IdealWorld& world, Move& move);
     Duration draw_length(Fault fault);
 
-    Ground& ground_;
+    SearchState& search_;
     const std::uint64_t number_;
     const bool ends_grants_early_;
     std::uint64_t length_ = 0;  ///< in steps
@@ -70,7 +70,7 @@ private:
     Duration longest_rest_;
 
     Prng faults_{0};
-    std::vector<Luck> luck_;
+    std::vector<Randomness> random_;
     std::vector<std::pair<std::uint64_t, std::uint32_t>> calls_;  ///< sorted kinds, with counts
     std::vector<Placed> placed_;
     bool is_placed_ = false;  ///< the faults are those of `placed_`, and not drawn

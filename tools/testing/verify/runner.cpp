@@ -16,7 +16,7 @@ constexpr std::uint64_t steps_to_wake_a_turn = 200;
 constexpr std::size_t writes_of_an_endless_turn = 6;
 
 /// No faults, and no choices.
-class CalmScript final : public Script {
+class FaultFreeScript final : public Script {
 public:
     bool goes_on = false;  ///< until several turns have done some work
 
@@ -27,36 +27,37 @@ private:
     }
     std::string name() const override { return "calm"; }
     bool steer(IdealWorld& world) override {
-        world.calm_down();
+        world.stop_faults();
         while (goes_on && !world.end.has_seen_enough() && world.end.calls() < calls_of_a_probe)
-            if (!world.play_calmly()) break;
+            if (!world.play_without_faults()) break;
         // Slow workers may still be in their first turn. After a while, the others leave them
         // alone.
         const Duration begun_by = world.now();
         for (std::uint64_t idle = 0; goes_on && idle < steps_to_wake_a_turn &&
                                      world.end.calls() < calls_of_the_longest_turn;) {
             idle = world.end.awaits_turn(begun_by) ? 0 : idle + 1;
-            if (world.end.calls() > 2 * calls_of_a_probe) world.cast = ~world.end.seen().finishers;
-            if (!world.play_calmly()) break;
+            if (world.end.calls() > 2 * calls_of_a_probe)
+                world.participants = ~world.end.seen().finishers;
+            if (!world.play_without_faults()) break;
         }
         return true;
     }
 };
 
 bool missed_goal(const IdealWorld& world) {
-    return world.has_failed() && world.objections().front().is_about_end;
+    return world.has_failed() && world.violations().front().is_about_end;
 }
 
 }  // namespace
 
 std::unique_ptr<IdealWorld> Runner::measure_pace() {
-    static CalmScript script;  // outlives the run that is returned
-    Pace& pace = ground_.pace;
+    static FaultFreeScript script;  // outlives the run that is returned
+    Pace& pace = search_.pace;
     pace = {};
     {
         script.goes_on = true;
         running_ = &script;
-        auto world = std::make_unique<IdealWorld>(ground_, script, 0);
+        auto world = std::make_unique<IdealWorld>(search_, script, 0);
         world->is_measuring = true;
         if (on_new_world) on_new_world(*world);
         static_cast<Script&>(script).steer(*world);
@@ -71,30 +72,30 @@ std::unique_ptr<IdealWorld> Runner::measure_pace() {
         world->cut_short();
         if (world->has_failed()) return world;
     }
-    if (!ground_.plan.has(StatedPromise::When::AtEnd) &&
-        !ground_.plan.has(StatedPromise::When::Eventually))
+    if (!search_.plan.has(StatedPromise::When::AtEnd) &&
+        !search_.plan.has(StatedPromise::When::Eventually))
         return nullptr;
     script.goes_on = false;
     pace.calls_to_goals = calls_of_a_probe / 10;  // gives this run its patience
     auto world = run(script);
-    const bool took_long = !world->has_failed() && world->end.calls() > 3 * usual_calm();
+    const bool took_long = !world->has_failed() && world->end.calls() > 3 * usual_fault_free();
     pace.calls_to_goals = took_long ? world->end.calls() : 0;
-    pace.turns_to_goals = took_long && ground_.longest_calm > 0 ? world->end.turns() : 0;
+    pace.turns_to_goals = took_long && search_.longest_fault_free > 0 ? world->end.turns() : 0;
     pace.time_to_goals = took_long ? world->now() : Duration();
     return world->has_failed() ? std::move(world) : nullptr;
 }
 
-std::uint64_t Runner::usual_calm() const {
-    return ground_.plan.turns.size() * (std::max<std::uint64_t>(ground_.pace.most_calls, 2) + 1);
+std::uint64_t Runner::usual_fault_free() const {
+    return search_.plan.turns.size() * (std::max<std::uint64_t>(search_.pace.most_calls, 2) + 1);
 }
 
-std::unique_ptr<IdealWorld> Runner::run_once(Script& script, std::uint64_t calm_calls) {
+std::unique_ptr<IdealWorld> Runner::run_once(Script& script, std::uint64_t fault_free_calls) {
     running_ = &script;
     const std::uint64_t turns = script.rewind();
-    auto world = std::make_unique<IdealWorld>(ground_, script, turns);
+    auto world = std::make_unique<IdealWorld>(search_, script, turns);
     if (on_new_world) on_new_world(*world);
     if (script.steer(*world))
-        world->finish(calm_calls);
+        world->finish(fault_free_calls);
     else
         world->cut_short();
     steps_ += world->steps();
@@ -104,24 +105,26 @@ std::unique_ptr<IdealWorld> Runner::run_once(Script& script, std::uint64_t calm_
 /// A promise about the end may only be judged at an end. So a run that misses it is made again,
 /// with a later end.
 std::unique_ptr<IdealWorld> Runner::run(Script& script) {
-    std::uint64_t calm = std::max(usual_calm(), ground_.longest_calm);
-    auto world = run_once(script, calm);
-    if (!missed_goal(*world) || !ground_.plan.has(StatedPromise::When::AtEnd)) return world;
+    std::uint64_t fault_free = std::max(usual_fault_free(), search_.longest_fault_free);
+    auto world = run_once(script, fault_free);
+    if (!missed_goal(*world) || !search_.plan.has(StatedPromise::When::AtEnd)) return world;
     std::uint64_t calls = 0;
-    for (Duration more; ground_.pace.is_patient(calls, more, world->has_read_clock);) {
-        auto longer = run_once(script, calm *= 2);
+    for (Duration more; search_.pace.is_patient(calls, more, world->has_read_clock);) {
+        auto longer = run_once(script, fault_free *= 2);
         more = longer->now() - world->now();
         // The run may end before it has made its calls, because all its workers are blocked.
-        calls = longer->end.calls() < calm ? calm : std::min(longer->end.calm_calls(), calm);
+        calls = longer->end.calls() < fault_free
+                    ? fault_free
+                    : std::min(longer->end.fault_free_calls(), fault_free);
         if (missed_goal(*longer)) continue;
-        if (!longer->has_failed()) ground_.longest_calm = calm;
+        if (!longer->has_failed()) search_.longest_fault_free = fault_free;
         return longer;
     }
     // The shortest run has the best story.
     world.reset();
-    world = run_once(script, usual_calm());
-    if (!missed_goal(*world)) world = run_once(script, calm);
-    world->calls_in_vain = calm;
+    world = run_once(script, usual_fault_free());
+    if (!missed_goal(*world)) world = run_once(script, fault_free);
+    world->calls_in_vain = fault_free;
     return world;
 }
 

@@ -24,7 +24,7 @@ public:
 /// Makes runs in the ideal world, and gives the workers enough time for their goals.
 class Runner {
 public:
-    explicit Runner(Ground& ground) : ground_(ground) {}
+    explicit Runner(SearchState& search) : search_(search) {}
 
     /// Measures Ground::pace in runs without faults. Returns a run that has failed, or null.
     std::unique_ptr<IdealWorld> measure_pace();
@@ -38,10 +38,10 @@ public:
     std::function<void(IdealWorld&)> on_new_world;
 
 private:
-    std::unique_ptr<IdealWorld> run_once(Script& script, std::uint64_t calm_calls);
-    std::uint64_t usual_calm() const;
+    std::unique_ptr<IdealWorld> run_once(Script& script, std::uint64_t fault_free_calls);
+    std::uint64_t usual_fault_free() const;
 
-    Ground& ground_;
+    SearchState& search_;
     std::vector<Workers> groups_;
     const Script* running_ = nullptr;
     std::uint64_t steps_ = 0;

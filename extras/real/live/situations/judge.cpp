@@ -180,7 +180,7 @@ bool may_have_run_out(const Hold& hold, const Setup& setup) {
 
 /// True if no fault has hit the client during the hold, nor for over a lease before this time. Each
 /// library has noticed an older loss by then.
-bool is_calm(const Trace& trace, const Setup& setup, const Hold& hold, Time time) {
+bool is_fault_free(const Trace& trace, const Setup& setup, const Hold& hold, Time time) {
     const Time since = std::min(hold.granted, time - setup.past_lease().ns);
     const Duration settling = setup.server == nullptr ? Duration{} : setup.server->slowness;
     return std::ranges::none_of(trace.faults, [&](const Fault& fault) {
@@ -197,7 +197,7 @@ const Call* clean_release_of(const Trace& trace, const Setup& setup, const Hold&
     const bool is_clean = hold.ending == Hold::Ending::Released && !hold.is_in_doubt &&
                           call != trace.calls.end() && call->answer == Answer::Ok &&
                           has_time_left(trace, setup, hold, call->answered) &&
-                          is_calm(trace, setup, hold, call->answered);
+                          is_fault_free(trace, setup, hold, call->answered);
     return is_clean ? &*call : nullptr;
 }
 
@@ -318,7 +318,8 @@ Verdict judge_late_losses(const Trace& trace, const Setup& setup) {
         is_habit = is_habit && hold.late_loss < release->answered + moment.ns;
         was_in_release = was_in_release || hold.late_loss < release->answered;
         // During its next acquire, a client may speak of the session of that acquire.
-        if (hold.late_loss >= hold.asked_again || !is_calm(trace, setup, hold, hold.late_loss))
+        if (hold.late_loss >= hold.asked_again ||
+            !is_fault_free(trace, setup, hold, hold.late_loss))
             continue;
         verdict.add(
             {Outcome::LostWithoutNeed,

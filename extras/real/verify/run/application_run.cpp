@@ -124,7 +124,7 @@ private:
             crew_.act();
             if (fails_by_output()) break;
             const bool is_disturbed = crew_.is_disturbed() || player.next_time() != never;
-            if (is_disturbed || was_disturbed_) calm_since_ = now();
+            if (is_disturbed || was_disturbed_) fault_free_since_ = now();
             was_disturbed_ = is_disturbed;
             if (crew_.have_ended() && !has_active_fault(player)) break;
             const std::optional<Duration> stop = is_disturbed ? std::nullopt : time_to_stop();
@@ -176,10 +176,10 @@ private:
     std::optional<Duration> time_to_stop() const {
         if (stopped_at_) return std::nullopt;
         if (application().stop_after != Duration())
-            return std::max(calm_since_, crew_.last_fault()) + application().stop_after +
+            return std::max(fault_free_since_, crew_.last_fault()) + application().stop_after +
                    overtime();
         if (!crew_.have_workers_ended() || application().service.empty()) return std::nullopt;
-        const Duration since = std::max(calm_since_, workers_ran_at_);
+        const Duration since = std::max(fault_free_since_, workers_ran_at_);
         if (!crew_.is_service_ready()) return since + longest_start_of_service;
         const std::vector<Place>& places = site_.observed.places;
         const Duration last_request = places.empty() ? since : places.back().at;
@@ -418,7 +418,7 @@ private:
 
     bool was_disturbed_ = false;
     bool has_service_listened_ = false;
-    Duration calm_since_;
+    Duration fault_free_since_;
     Duration workers_ran_at_;  ///< for the last time
     std::optional<Duration> stopped_at_;
     /// The programs that were still failing at the stop, each with its last failure.

@@ -125,7 +125,7 @@ bool CaseList::fits_peer(FaultKind kind, const Place& place) const {
             (place.server && application_.servers.at(*place.server).meets(kind)));
 }
 
-bool CaseList::can_strike(FaultKind kind, const Place& place, bool is_serial) const {
+bool CaseList::can_inject(FaultKind kind, const Place& place, bool is_serial) const {
     const FaultTraits& traits = traits_of(kind);
     if (!fits_peer(kind, place) || !(place.is_send ? traits.at_send : traits.at_receive) ||
         (traits.needs_network && place.is_file()))
@@ -188,7 +188,7 @@ std::size_t CaseList::add_faults(const Source& source, std::optional<std::size_t
     const Place& place = source.run.places.at(*index);
     std::size_t added = 0;
     for (const FaultKind kind : kinds) {
-        if (!can_strike(kind, place, source.from->episode.choices.is_serial)) continue;
+        if (!can_inject(kind, place, source.from->episode.choices.is_serial)) continue;
         FaultAt what{source.from,
                      {kind, place.program, place.is_send ? Moment::Send : Moment::Receive,
                       place.number, length_of(kind, source, *index)},
@@ -232,7 +232,7 @@ void CaseList::add_all_faults(const Source& source, std::size_t index, Priority 
     for (std::size_t i = 0; i < fault_table.size(); ++i) {
         const auto kind = static_cast<FaultKind>(i);
         // add_pause_before() adds this one, once the late request has shown how likely it is.
-        if (kind == Pause && place.is_send && can_strike(Late, place, false)) continue;
+        if (kind == Pause && place.is_send && can_inject(Late, place, false)) continue;
         add_faults(source, index, {kind}, {priority.lane, priority.rank + rank_of(kind)});
     }
     add_during_wait(source, index, {priority.lane, priority.rank + of_infrastructure});
@@ -433,7 +433,7 @@ void CaseList::add_after_turns(const Source& source, std::size_t leader) {
         add_all_faults(source, i, priority);
         const Place& place = run.places[i];
         if (is_alone(i))
-            add_faults(late, i, {can_strike(Late, place, false) ? Late : Pause}, priority);
+            add_faults(late, i, {can_inject(Late, place, false) ? Late : Pause}, priority);
     }
 }
 

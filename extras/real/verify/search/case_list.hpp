@@ -22,7 +22,7 @@ inline constexpr std::size_t runs_of_infrastructure = 30;
 /// Says which cases there are, and which come first.
 ///
 /// The cases follow from the places of runs alone: each kind of fault at each place where
-/// can_strike() allows it, each end of a wait, each order of the steps, and each listener. Hints
+/// can_inject() allows it, each end of a wait, each order of the steps, and each listener. Hints
 /// only give some of them a better priority before all are added. So a decoder that is wrong
 /// changes the order of the search, and not the set of its cases.
 class CaseList {
@@ -61,7 +61,7 @@ private:
 
     static Source source_of(Origin origin, const Observed& run);
     bool fits_peer(FaultKind kind, const Place& place) const;
-    bool can_strike(FaultKind kind, const Place& place, bool is_serial) const;
+    bool can_inject(FaultKind kind, const Place& place, bool is_serial) const;
     Duration length_of(FaultKind kind, const Source& source, std::size_t place) const;
     std::size_t add_faults(const Source& source, std::optional<std::size_t> place, Kinds kinds,
                            Priority priority, bool is_representative = false);

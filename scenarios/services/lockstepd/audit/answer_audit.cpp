@@ -1,8 +1,8 @@
 // Compares what answers say with what the servers have applied.
 #include "core/base/in_seconds.hpp"
 #include "core/node/config.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/audit/backup_audit.hpp"
-#include "properties/audit/objection.hpp"
 #include "scenarios/services/lockstepd/audit/http_audit.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"

@@ -4,7 +4,7 @@
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
 #include "core/node/node.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "scenarios/services/lockstepd/rewrite_time.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 

@@ -1,5 +1,5 @@
 // One client within the limits takes neither a server's memory nor the service from others.
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "scenarios/services/lockstepd/audit/http_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 

@@ -1,6 +1,6 @@
 #include "scenarios/services/lockstepd/audit/node_audit.hpp"
 
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "properties/audit/replica_audit.hpp"
 #include "properties/facts/design.hpp"
 #include "scenarios/services/lockstepd/admin_desk.hpp"

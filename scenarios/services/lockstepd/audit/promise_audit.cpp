@@ -1,7 +1,7 @@
 // Every answer that names a grant is a promise: the grant stays until its time has passed, unless
 // its holder ends it, or an operator who has accepted the risk.
 #include "core/base/in_seconds.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "scenarios/services/lockstepd/audit/http_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 

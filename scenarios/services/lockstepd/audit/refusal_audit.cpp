@@ -1,6 +1,6 @@
 // A refusal changes nothing, in any shard. So each change needs a call that was not refused. That
 // is checked at the change and at each refusal, because either may come first.
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "scenarios/services/lockstepd/audit/http_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 

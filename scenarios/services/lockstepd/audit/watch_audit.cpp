@@ -1,6 +1,6 @@
 // A watch names a holder that the lock had during the call, with its value, and does so soon.
 #include "core/base/in_seconds.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "scenarios/services/lockstepd/audit/http_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 

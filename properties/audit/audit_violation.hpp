@@ -16,10 +16,10 @@
 namespace lockstep::audit {
 
 /// Ends one call of an audit. world::audited() turns it into a violation, and the run goes on.
-class Objection : public AssertionFailed {
+class AuditViolation : public AssertionFailed {
 public:
-    Objection(const properties::ViolationKind& kind, const std::string& evidence,
-              properties::Mentions about = {})
+    AuditViolation(const properties::ViolationKind& kind, const std::string& evidence,
+                   properties::Mentions about = {})
         : AssertionFailed(evidence), kind_(&kind), about_(std::move(about)) {}
 
     const properties::ViolationKind& kind() const { return *kind_; }
@@ -38,7 +38,7 @@ using properties::cite;
     properties::Mentions about;
     const properties::Citing citing(about);
     const std::string text = evidence();
-    throw Objection(kind, text, about);
+    throw AuditViolation(kind, text, about);
 }
 
 }  // namespace lockstep::audit

@@ -1,4 +1,4 @@
-#include "tools/testing/common/call_judge.hpp"
+#include "tools/testing/common/call_checker.hpp"
 
 #include "core/base/format.hpp"
 
@@ -9,7 +9,7 @@
 namespace lockstep::tools::testing {
 namespace {
 
-using Unjudged = Evidence::UnjudgedCalls;
+using Unchecked = Evidence::UncheckedCalls;
 
 constexpr const char* if_only_a_log = "If the call is only a log line, use me.note().";
 
@@ -33,16 +33,16 @@ std::string name_of_claim(const Request& claim) {
 
 }  // namespace
 
-CallJudge::Act& CallJudge::act_under(const NamedLock& lock) {
+CallChecker::Act& CallChecker::act_under(const NamedLock& lock) {
     if (acts_.size() <= lock.number) acts_.resize(lock.number + 1);
     return acts_[lock.number];
 }
 
-void CallJudge::on_accepted(const Request& request, bool took_effect) {
+void CallChecker::on_accepted(const Request& request, bool took_effect) {
     if (request.kind == Request::Kind::Read && !request.follows_own_write &&
         !std::exchange(request.key->was_read, true))
         evidence_.read_keys.insert(request.key->name);
-    if (request.kind == Request::Kind::Call) judge_repeat(request, took_effect);
+    if (request.kind == Request::Kind::Call) check_repeat(request, took_effect);
     if (!took_effect || request.change == Request::Change::None) return;
     for (const Hold* hold : request.holds) {
         Act& act = act_under(*hold->lock);
@@ -52,17 +52,17 @@ void CallJudge::on_accepted(const Request& request, bool took_effect) {
         memory_.of_all += hash_words(hold->lock->hash, act.grant);
     }
     if (request.kind != Request::Kind::Call) return;
-    for (const auto& [hold, claim] : request.claims) judge_caller(request, *hold, claim);
+    for (const auto& [hold, claim] : request.claims) check_caller(request, *hold, claim);
     if (request.failed_acquire.lock != nullptr)
-        leave_unjudged(Unjudged::WithoutLock, request);
+        leave_unchecked(Unchecked::WithoutLock, request);
     else if (const Hold* former = request.former_hold;
              former != nullptr && !request.of_task && request.idempotency_key.empty() &&
              former->order < act_under(*former->lock).grant)
-        leave_unjudged(Unjudged::OfTurnAfterRelease, request);
+        leave_unchecked(Unchecked::OfTurnAfterRelease, request);
 }
 
 /// A write tells the next holder nothing unless workers read its key.
-void CallJudge::judge_claim(const Request& call, const Claim& claim) {
+void CallChecker::check_claim(const Request& call, const Claim& claim) {
     const auto seen =
         std::find_if(claim.requests.rbegin(), claim.requests.rend(),
                      [](const Request* one) { return one->key == nullptr || one->key->was_read; });
@@ -71,18 +71,18 @@ void CallJudge::judge_claim(const Request& call, const Claim& claim) {
         evidence_.unread_claims.try_emplace(best.name, call.name);
     if (evidence_.claims.size() < Evidence::most_named_claims)
         evidence_.claims.insert(name_of_claim(best));
-    if (claim.is_used) leave_unjudged(Unjudged::AfterUsedClaim, call);
+    if (claim.is_used) leave_unchecked(Unchecked::AfterUsedClaim, call);
 }
 
-void CallJudge::judge_repeat(const Request& call, bool took_effect) {
+void CallChecker::check_repeat(const Request& call, bool took_effect) {
     evidence_.add(Evidence::Called);
-    evidence_.add(Evidence::JudgedUpdate);
+    evidence_.add(Evidence::CheckedUpdate);
     const Request& same_key = *idempotency_keys_.emplace(call.idempotency_key, &call).first->second;
     if (!took_effect) {
         if (same_key.worker != call.worker)
             evidence_.sites_with_common_keys.insert({call.site, same_key.site});
         if (same_key.name == call.name || !journal_.would_hear(Rule::Update)) return;
-        return journal_.object(
+        return journal_.report(
             {Rule::Update,
              "false-repeat",
              fmt::format("\"{}\" was confirmed, but did not happen", call.name),
@@ -93,7 +93,7 @@ void CallJudge::judge_repeat(const Request& call, bool took_effect) {
     }
     const Request& first = *effects_.emplace(call.name, &call).first->second;
     if (&first == &call || !journal_.would_hear(Rule::Update)) return;
-    journal_.object(
+    journal_.report(
         {Rule::Update,
          "call-applied-twice",
          fmt::format("\"{}\" happened twice", call.name),
@@ -101,18 +101,18 @@ void CallJudge::judge_repeat(const Request& call, bool took_effect) {
          {first.at_worker, first.at_store, first.unanswered, call.at_worker, call.at_store}});
 }
 
-void CallJudge::leave_unjudged(Unjudged what, const Request& call) {
+void CallChecker::leave_unchecked(Unchecked what, const Request& call) {
     if (call.follows_check || plan_.is_harmless(call.name)) return;
-    evidence_.unjudged_calls[what].try_emplace(call.site, call.name);
+    evidence_.unchecked_calls[what].try_emplace(call.site, call.name);
 }
 
-void CallJudge::judge_caller(const Request& call, const Hold& hold, const Claim& claim) {
-    evidence_.add(Evidence::JudgedExclusion);
+void CallChecker::check_caller(const Request& call, const Hold& hold, const Claim& claim) {
+    evidence_.add(Evidence::CheckedExclusion);
     const Act& newer = act_under(*hold.lock);
     if (hold.order >= newer.grant || !journal_.would_hear(Rule::Exclusion)) return;
-    if (!call.idempotency_key.empty()) return leave_unjudged(Unjudged::WithOwnKeys, call);
-    if (!claim.requests.empty()) return judge_claim(call, claim);
-    if (claim.is_possible) return leave_unjudged(Unjudged::AfterPossibleClaim, call);
+    if (!call.idempotency_key.empty()) return leave_unchecked(Unchecked::WithOwnKeys, call);
+    if (!claim.requests.empty()) return check_claim(call, claim);
+    if (claim.is_possible) return leave_unchecked(Unchecked::AfterPossibleClaim, call);
     const std::string& lock = hold.lock->name;
     const bool is_after_release = call.holds.empty();
     const Request* before = nullptr;
@@ -120,7 +120,7 @@ void CallJudge::judge_caller(const Request& call, const Hold& hold, const Claim&
         // A task cannot stop a call that it has begun, and may have been spawned for just this one.
         const auto [first, is_first] = after_release_.try_emplace(&hold, &call);
         memory_.of_all += hash_words(hold.lock->hash, hold.order, is_first);
-        if (is_first) return leave_unjudged(Unjudged::OfTaskAfterRelease, call);
+        if (is_first) return leave_unchecked(Unchecked::OfTaskAfterRelease, call);
         before = first->second;
     }
     const std::string cause =
@@ -133,7 +133,7 @@ void CallJudge::judge_caller(const Request& call, const Hold& hold, const Claim&
                   "that each holder would choose, or first claim its work with a write that has "
                   "lock->token().",
                   who(call), lock);
-    journal_.object(
+    journal_.report(
         {Rule::Exclusion,
          "stale-call",
          fmt::format("{}'s call \"{}\" took effect after a later holder of {}, {}, had begun its "

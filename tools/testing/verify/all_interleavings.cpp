@@ -1,4 +1,4 @@
-#include "tools/testing/verify/all_orders.hpp"
+#include "tools/testing/verify/all_interleavings.hpp"
 
 #include "core/base/assert.hpp"
 
@@ -27,7 +27,7 @@ bool is_in_loop(const Move& move) {
 bool is_endless(const Move& move, const IdealWorld& world, bool is_hasty) {
     if (!is_in_loop(move)) return false;
     if (!move.life->is_in_turn()) return true;
-    const Pace& pace = world.ground.pace;
+    const Pace& pace = world.search.pace;
     return (pace.finishers & (1U << move.worker)) == 0 &&
            (is_hasty || world.end.calls_during(move.life->strand(0)) >
                             pace.calls_to_last_loop.at(world.plan.first_of_kind[move.worker]));
@@ -56,11 +56,11 @@ const Move* first_of(const std::vector<Move>& moves) {
 
 }  // namespace
 
-bool has_late_calls(const Ground& ground) {
-    const Workers endless = ground.cast & ~ground.pace.finishers;
-    for (std::size_t worker = 0; worker < ground.plan.turns.size(); ++worker)
+bool has_late_calls(const SearchState& search) {
+    const Workers endless = search.participants & ~search.pace.finishers;
+    for (std::size_t worker = 0; worker < search.plan.turns.size(); ++worker)
         if ((endless & (1U << worker)) != 0 &&
-            ground.pace.calls_to_last_loop.at(ground.plan.first_of_kind[worker]) >
+            search.pace.calls_to_last_loop.at(search.plan.first_of_kind[worker]) >
                 most_steps_of_loops)
             return true;
     return false;
@@ -91,22 +91,22 @@ bool SeenStates::add(std::uint64_t digest, std::uint32_t faults_left) {
     return true;
 }
 
-AllOrders::AllOrders(Ground& ground, Limits limits)
-    : ground_(ground), limits_(limits), habits_(ground.habits) {}
+AllInterleavings::AllInterleavings(SearchState& search, Limits limits)
+    : search_(search), limits_(limits), habits_(search.habits) {}
 
 // Paths
 
-std::uint64_t AllOrders::rewind() {
+std::uint64_t AllInterleavings::rewind() {
     depth_ = 0;
-    ground_.rounds = limits_.rounds;
+    search_.rounds = limits_.rounds;
     return limits_.turns;
 }
 
-bool AllOrders::advance() {
+bool AllInterleavings::advance() {
     LOCKSTEP_ASSERT(!is_single_, "a repeated run has no next one");
     is_cut_ = false;
     skips_long_loops_ = has_met_endless_loop_;  // not earlier, because a run must repeat
-    if (std::exchange(habits_, ground_.habits) != ground_.habits) {
+    if (std::exchange(habits_, search_.habits) != search_.habits) {
         seen_ = {};
         path_.clear();
         return true;
@@ -115,7 +115,7 @@ bool AllOrders::advance() {
     return !path_.empty();
 }
 
-std::uint64_t AllOrders::choose(std::uint64_t count, std::uint64_t trace) {
+std::uint64_t AllInterleavings::choose(std::uint64_t count, std::uint64_t trace) {
     LOCKSTEP_ASSERT(count > 0 && depth_ <= path_.size(), "count={} depth={} path={}", count, depth_,
                     path_.size());
     if (depth_ == path_.size()) path_.push_back({0, count, trace});
@@ -127,7 +127,7 @@ std::uint64_t AllOrders::choose(std::uint64_t count, std::uint64_t trace) {
 /// "3S2-aab" has 3 turns, 2 rounds, and a letter for each choice; "1a" is the 27th option. N for S
 /// means that workers read their names, and + for - that tasks are not mixed. A first H marks a
 /// hasty search, and a last Z a run that ends in a known state.
-std::string AllOrders::name() const {
+std::string AllInterleavings::name() const {
     std::string text = (limits_.is_hasty ? "H" : "") + std::to_string(limits_.turns) +
                        (habits_.read_names ? "N" : "S") + std::to_string(limits_.rounds) +
                        (limits_.mixes_tasks ? "-" : "+");
@@ -140,7 +140,7 @@ std::string AllOrders::name() const {
     return is_cut_ ? text + "Z" : text;
 }
 
-bool AllOrders::repeat(std::string_view name) {
+bool AllInterleavings::repeat(std::string_view name) {
     const auto read = [&name](std::uint32_t& number, std::string_view ends) {
         const char* end = std::from_chars(name.data(), name.data() + name.size(), number).ptr;
         const auto digits = static_cast<std::size_t>(end - name.data());
@@ -170,8 +170,8 @@ bool AllOrders::repeat(std::string_view name) {
 
 // Runs
 
-std::uint64_t AllOrders::pick(Actor /*worker*/, std::uint64_t count, bool in_loop,
-                              std::uint64_t salt) {
+std::uint64_t AllInterleavings::pick(Actor /*worker*/, std::uint64_t count, bool in_loop,
+                                     std::uint64_t salt) {
     if (count == 1) return 0;
     has_sampled_loop |= in_loop;
     if (in_loop) return salt % count;
@@ -182,8 +182,8 @@ std::uint64_t AllOrders::pick(Actor /*worker*/, std::uint64_t count, bool in_loo
     return taken == 0 ? 0 : count - 1 - (tried - 1 - taken) * ((count - 1) / (tried - 1));
 }
 
-void AllOrders::find_options(const IdealWorld& world, const std::vector<Move>& moves,
-                             Duration horizon, const Move* only) {
+void AllInterleavings::find_options(const IdealWorld& world, const std::vector<Move>& moves,
+                                    Duration horizon, const Move* only) {
     options_.clear();
     const bool has_twins = !habits_.read_names && limits_.pruning != Pruning::None;
     for (const Move& move : only != nullptr ? std::span(only, 1) : std::span(moves)) {
@@ -196,14 +196,14 @@ void AllOrders::find_options(const IdealWorld& world, const std::vector<Move>& m
     if (world.faults() >= limits_.faults) return;
     for (std::size_t i = 0, plain = options_.size(); i < plain; ++i)
         for (const Fault fault : all_faults)
-            if (options_[i].what == Move::What::Step && world.can_strike(options_[i], fault)) {
+            if (options_[i].what == Move::What::Step && world.can_inject(options_[i], fault)) {
                 options_.push_back(options_[i]);
                 options_.back().fault = fault;
             }
 }
 
 /// True if other runs reach all that can follow, with at least as many faults left.
-bool AllOrders::is_known(const IdealWorld& world, const std::vector<Move>& moves) {
+bool AllInterleavings::is_known(const IdealWorld& world, const std::vector<Move>& moves) {
     if (is_single_ || limits_.pruning == Pruning::None) return is_cut_;
     // A turn that must wait for its lock, or is paused at once, can as well begin later. That does
     // not hold beside a loop, which runs without choices.
@@ -219,8 +219,8 @@ bool AllOrders::is_known(const IdealWorld& world, const std::vector<Move>& moves
 
 /// Whatever could come between a quiet start or the end of a pause and the worker's next call can
 /// also come before both. So that call comes next, if it can.
-const Move* AllOrders::call_that_follows(const IdealWorld& world,
-                                         const std::vector<Move>& moves) const {
+const Move* AllInterleavings::call_that_follows(const IdealWorld& world,
+                                                const std::vector<Move>& moves) const {
     const bool has_started = last_.what == Move::What::Start && is_quiet_;
     const bool has_resumed = last_.what == Move::What::Resume && last_.life->strand_count() == 1 &&
                              !last_.life->tells_at && last_.life->strand(0).ready_at;
@@ -234,8 +234,8 @@ const Move* AllOrders::call_that_follows(const IdealWorld& world,
 
 /// Decides about a loop that has outlasted those of the calm run by so many steps. A rare branch
 /// may hold a long job, so one run follows it. If such a loop does not end, no other is followed.
-bool AllOrders::follows_long_loop(const IdealWorld& world, const std::vector<Move>& moves,
-                                  std::uint64_t excess) {
+bool AllInterleavings::follows_long_loop(const IdealWorld& world, const std::vector<Move>& moves,
+                                         std::uint64_t excess) {
     // If the loop waits for something that can come at any time, other runs bring that.
     if (std::ranges::any_of(moves, &Move::can_wait)) return false;
     if (world.faults() > 0 || excess > steps_of_a_rare_job) {
@@ -249,10 +249,10 @@ bool AllOrders::follows_long_loop(const IdealWorld& world, const std::vector<Mov
     return !skips_long_loops_ || depth_ < path_.size();
 }
 
-bool AllOrders::steer(IdealWorld& world) {
+bool AllInterleavings::steer(IdealWorld& world) {
     const std::uint64_t most_forced =
-        most_steps_of_loops + steps_per_call * std::reduce(ground_.pace.calls_with_tasks.begin(),
-                                                           ground_.pace.calls_with_tasks.end());
+        most_steps_of_loops + steps_per_call * std::reduce(search_.pace.calls_with_tasks.begin(),
+                                                           search_.pace.calls_with_tasks.end());
     last_ = {};
     is_quiet_ = false;
     for (std::uint64_t forced = 0; !world.has_failed() && !has_strayed;) {
@@ -261,7 +261,7 @@ bool AllOrders::steer(IdealWorld& world) {
         const Move* first = first_of(moves);
         // Later rounds of a loop run without choices.
         if (first != nullptr && is_in_loop(*first)) {
-            has_sampled_loop = ground_.habits.loop = true;
+            has_sampled_loop = search_.habits.loop = true;
             const auto can_be_left = [&](const Move& move) {
                 return move.can_wait() || is_endless(move, world, limits_.is_hasty);
             };

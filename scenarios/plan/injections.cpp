@@ -1,4 +1,4 @@
-#include "scenarios/plan/strikes.hpp"
+#include "scenarios/plan/injections.hpp"
 
 #include "core/base/format.hpp"
 #include "scenarios/format/scenario_values.hpp"

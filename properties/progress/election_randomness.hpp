@@ -18,9 +18,9 @@ namespace lockstep::properties {
 ///
 /// A *vacancy* is a time in which a steady majority has no leader. `since` is its beginning, or
 /// SimTime::never() if there is none.
-class ElectionLuck {
+class ElectionRandomness {
 public:
-    explicit ElectionLuck(Context& context) : context_(context) {}
+    explicit ElectionRandomness(Context& context) : context_(context) {}
 
     void log_ends(sim::ProcessId server, Term term, LogIndex index) {
         ends_[server] = {term, index};

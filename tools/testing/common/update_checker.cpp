@@ -1,4 +1,4 @@
-#include "tools/testing/common/update_judge.hpp"
+#include "tools/testing/common/update_checker.hpp"
 
 #include "core/base/format.hpp"
 
@@ -36,27 +36,27 @@ bool is_beside(const Hold& hold, const Request& write, const Request& newer) {
 
 }  // namespace
 
-UpdateJudge::Use& UpdateJudge::History::under(const NamedLock* lock) {
+UpdateChecker::Use& UpdateChecker::History::under(const NamedLock* lock) {
     const auto found = std::ranges::find(latest, lock, &Use::lock);
     return found != latest.end() ? *found : latest.emplace_back(Use{lock});
 }
 
-void UpdateJudge::on_decided(const Request& request, bool took_effect) {
+void UpdateChecker::on_decided(const Request& request, bool took_effect) {
     if (keys_.size() <= request.key->number) keys_.resize(request.key->number + 1);
     History& history = keys_[request.key->number];
     add_worker(history.users, request, 0);
     if (request.accepted != true) return judge_refusal(request, history);
     if (took_effect || request.token != no_token) add_worker(history.owners, request, 1);
-    judge_holder(request, history);
+    check_holder(request, history);
     if (!took_effect) return;
-    judge_outsider(request, history);
-    judge_basis(request, history);
+    check_outsider(request, history);
+    check_basis(request, history);
     history.writes.push_back(&request);
     if (request.basis != nullptr) history.last_update = &request;
 }
 
 /// True if `write` destroys the update of `other`, which the store has accepted since its basis.
-bool UpdateJudge::replaces(const Request& write, const Request& other) {
+bool UpdateChecker::replaces(const Request& write, const Request& other) {
     if (other.sender != write.sender) return true;
     if (other.number < write.number) return false;
     // A second attempt at the same update is no further update.
@@ -64,23 +64,23 @@ bool UpdateJudge::replaces(const Request& write, const Request& other) {
         write.basis->version != other.basis->version)
         return true;
     if (write.print.is_exact && other.print.is_exact) return write.print.hash != other.print.hash;
-    evidence_.leave_unjudged(Evidence::Unjudged::EqualValues, write.name);
+    evidence_.leave_unchecked(Evidence::Unchecked::EqualValues, write.name);
     return false;
 }
 
-void UpdateJudge::add_worker(std::uint32_t& workers, const Request& request, std::uint64_t role) {
+void UpdateChecker::add_worker(std::uint32_t& workers, const Request& request, std::uint64_t role) {
     const std::uint32_t bit = 1U << request.worker;
     if ((workers & bit) == 0)
         memory_.of_worker.at(request.worker) += hash_words(request.key->hash, role);
     workers |= bit;
 }
 
-void UpdateJudge::judge_refusal(const Request& write, History& history) {
+void UpdateChecker::judge_refusal(const Request& write, History& history) {
     if (write.kind != Request::Kind::Write || !write.released_early || write.turned_away) return;
     for (const Hold* hold : write.holds) {
         const Use& next = history.under(hold->lock);
         if (next.grant <= hold->order || !journal_.would_hear(Rule::Update)) continue;
-        journal_.object(
+        journal_.report(
             {Rule::Update,
              "released-before-write",
              fmt::format("{}'s write of {} is lost: the next holder came first", who(write),
@@ -94,7 +94,7 @@ void UpdateJudge::judge_refusal(const Request& write, History& history) {
     }
 }
 
-void UpdateJudge::judge_holder(const Request& request, History& history) {
+void UpdateChecker::check_holder(const Request& request, History& history) {
     const bool writes = request.kind == Request::Kind::Write;
     const auto use_under = [&](const Hold* hold) {
         Use& latest = history.under(hold->lock);
@@ -118,18 +118,18 @@ void UpdateJudge::judge_holder(const Request& request, History& history) {
     // A worker's own status needs no lock, as long as all others read it without a token.
     if (!writes || std::popcount(request.token == no_token ? history.owners : history.users) < 2)
         return;
-    if (request.former_hold != nullptr) judge_under(*request.former_hold, request, history);
-    for (const Hold* hold : request.holds) judge_under(*hold, request, history);
-    for (const Hold* hold : request.other_holds) judge_under(*hold, request, history);
+    if (request.former_hold != nullptr) check_under(*request.former_hold, request, history);
+    for (const Hold* hold : request.holds) check_under(*hold, request, history);
+    for (const Hold* hold : request.other_holds) check_under(*hold, request, history);
 }
 
-void UpdateJudge::judge_under(const Hold& hold, const Request& write, History& history) {
-    evidence_.add(Evidence::JudgedExclusion);
+void UpdateChecker::check_under(const Hold& hold, const Request& write, History& history) {
+    evidence_.add(Evidence::CheckedExclusion);
     const Use& latest = history.under(hold.lock);
     if (hold.order >= latest.grant || !journal_.would_hear(Rule::Exclusion)) return;
     const Request& newer = *latest.request;
     if (is_beside(hold, write, newer)) return;
-    journal_.object(
+    journal_.report(
         {Rule::Exclusion,
          "stale-write",
          fmt::format("the store accepted {}'s write of {} after a later holder of {}, {}, had used "
@@ -139,26 +139,26 @@ void UpdateJudge::judge_under(const Hold& hold, const Request& write, History& h
          {hold.loss, write.at_worker, write.unanswered, newer.at_worker, write.at_store}});
 }
 
-void UpdateJudge::judge_outsider(const Request& write, History& history) {
+void UpdateChecker::check_outsider(const Request& write, History& history) {
     const auto is_by_another = [&](const Use& use) {
         return use.write != nullptr && use.write->worker != write.worker;
     };
-    const auto leave_unjudged = [&](Evidence::Unjudged what) {
-        if (!plan_.is_harmless(write.name)) evidence_.leave_unjudged(what, write.name);
+    const auto leave_unchecked = [&](Evidence::Unchecked what) {
+        if (!plan_.is_harmless(write.name)) evidence_.leave_unchecked(what, write.name);
     };
-    using enum Evidence::Unjudged;
+    using enum Evidence::Unchecked;
     if (write.holds.empty() && write.former_hold == nullptr &&
         std::ranges::any_of(history.latest, is_by_another))
-        leave_unjudged(WritesWithoutLock);
+        leave_unchecked(WritesWithoutLock);
     if (const Request* last = history.writes.empty() ? nullptr : history.writes.back();
         last != nullptr && last->worker != write.worker && !last->holds.empty() &&
         !write.holds.empty() && common_lock(write, *last) == nullptr)
-        leave_unjudged(WritesUnderTwoLocks);
+        leave_unchecked(WritesUnderTwoLocks);
     if (write.failed_acquire.lock == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
     const Request* guarded = history.under(write.failed_acquire.lock).write;
     if (guarded == nullptr || guarded->worker == write.worker) return;
     const std::string& lock = write.failed_acquire.lock->name;
-    journal_.object(
+    journal_.report(
         {Rule::Exclusion,
          "write-without-lock",
          fmt::format(
@@ -170,10 +170,10 @@ void UpdateJudge::judge_outsider(const Request& write, History& history) {
          {guarded->at_worker, write.failed_acquire.note, write.at_worker, write.at_store}});
 }
 
-void UpdateJudge::judge_basis(const Request& write, const History& history) {
+void UpdateChecker::check_basis(const Request& write, const History& history) {
     // A write without any read does harm only to a key whose value builds on earlier ones.
     if (write.overwrites || (write.basis == nullptr && history.last_update == nullptr)) return;
-    if (std::popcount(history.users) > 1) evidence_.add(Evidence::JudgedUpdate);
+    if (std::popcount(history.users) > 1) evidence_.add(Evidence::CheckedUpdate);
     const auto unseen = std::span(history.writes)
                             .subspan(write.basis != nullptr ? write.basis->version
                                                             : history.last_update->version - 1);
@@ -181,7 +181,7 @@ void UpdateJudge::judge_basis(const Request& write, const History& history) {
         std::ranges::find_if(unseen, [&](const Request* other) { return replaces(write, *other); });
     if (found == unseen.end() || !journal_.would_hear(Rule::Update)) return;
     const Request& lost = **found;
-    journal_.object(
+    journal_.report(
         {Rule::Update,
          "lost-update",
          fmt::format("{}'s update of {} is lost: {} overwrote it without having read it", who(lost),
@@ -191,7 +191,7 @@ void UpdateJudge::judge_basis(const Request& write, const History& history) {
           write.at_worker, write.unanswered, write.at_store}});
 }
 
-std::string UpdateJudge::why_lost(const Request& write, const Request& lost) const {
+std::string UpdateChecker::why_lost(const Request& write, const Request& lost) const {
     for (const Request* one : {&write, &lost})
         if (one->has_old_token) return why_old(*one);
     if (write.sender == lost.sender)
@@ -240,8 +240,8 @@ std::string UpdateJudge::why_lost(const Request& write, const Request& lost) con
                                                          : why_not_refused(lost, *write.basis);
 }
 
-std::string UpdateJudge::why_stale(const Hold& hold, const Request& write,
-                                   const Request& newer) const {
+std::string UpdateChecker::why_stale(const Hold& hold, const Request& write,
+                                     const Request& newer) const {
     if (std::ranges::count(write.other_holds, &hold) > 0 && hold.given_up)
         return fmt::format(
             "{} wrote after it had released {}. Keep the lock until the write is confirmed.",
@@ -255,7 +255,7 @@ std::string UpdateJudge::why_stale(const Hold& hold, const Request& write,
     return why_not_refused(write, newer);
 }
 
-std::string UpdateJudge::why_not_refused(const Request& late, const Request& newer) const {
+std::string UpdateChecker::why_not_refused(const Request& late, const Request& newer) const {
     for (const Request* one : {&late, &newer})
         if (one->has_old_token) return why_old(*one);
     const std::string what =

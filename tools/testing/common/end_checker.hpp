@@ -13,9 +13,9 @@ namespace lockstep::tools::testing {
 class Run;
 
 /// Decides when a run is over. Objects to deadlocks, and to turns that never end.
-class EndJudge {
+class EndChecker {
 public:
-    explicit EndJudge(Run& run) : run_(run) {}
+    explicit EndChecker(Run& run) : run_(run) {}
 
     void add(Strand& strand) { strands_.push_back(&strand); }
     void remove(const Strand& strand) { std::erase(strands_, &strand); }
@@ -29,22 +29,22 @@ public:
     void on_turn_ended(const Strand& strand, Actor worker);
 
     /// The faults are over. If nobody says so, wants_more_time() does.
-    void on_calm();
+    void on_fault_free();
     /// After the faults, call this until it returns false. Then tell the workers to stop.
     bool wants_more_time();
     /// Then call this until it returns true. A lock that can come at all comes within `settle`.
     /// `is_still`: nothing will happen any more. Unless `judges`, turns may last for any time.
-    bool is_over(Duration settle, bool is_still, bool judges = true);
+    bool is_over(Duration settle, bool is_still, bool checks = true);
 
     std::uint64_t calls() const { return calls_; }  ///< each turn counts as one more
-    /// Counts the calls since on_calm() by the worker that has made the fewest: its calls, times
-    /// the number of workers. Blocked workers are left out. So a busy worker does not use up the
-    /// time of the others.
-    std::uint64_t calm_calls() const;
+    /// Counts the calls since on_fault_free() by the worker that has made the fewest: its calls,
+    /// times the number of workers. Blocked workers are left out. So a busy worker does not use up
+    /// the time of the others.
+    std::uint64_t fault_free_calls() const;
     /// True if a turn that began by then may still show that its worker ends its turns.
     bool awaits_turn(Duration begun_by) const;
     std::uint64_t turns() const { return turns_; }
-    bool has_judged_end() const { return has_judged_end_; }
+    bool has_checked_end() const { return has_checked_end_; }
     /// True once several turns have done some work.
     bool has_seen_enough() const;
     /// What this run has shown, on top of the pace that it was given.
@@ -56,7 +56,7 @@ private:
     bool waits_for_service(const Strand& strand) const;
     Duration time_of_a_turn() const;
     bool is_overdue(const Strand& strand) const;
-    void object(const Strand& strand);
+    void report(const Strand& strand);
     void measure(const Strand& turn, std::uint64_t calls);
     std::size_t worker_of(const Strand& strand) const;
     std::uint64_t calls_of_other_kinds(std::size_t worker) const;
@@ -67,14 +67,14 @@ private:
     std::uint64_t calls_ = 0;
     using ByWorker = std::array<std::uint64_t, most_workers>;
     ByWorker calls_of_{};
-    ByWorker calls_before_calm_{};
+    ByWorker calls_before_fault_free_{};
     std::uint32_t kinds_with_locks_ = 0;  ///< a bit for each first worker of a kind that has asked
     std::uint64_t turns_ = 0;
     std::uint64_t working_turns_ = 0;
-    bool has_judged_end_ = false;
-    bool has_progress_ = false;                ///< since the stop, or since any turn has ended
-    std::optional<std::uint64_t> calm_since_;  ///< in calls
-    Duration calm_from_;
+    bool has_checked_end_ = false;
+    bool has_progress_ = false;  ///< since the stop, or since any turn has ended
+    std::optional<std::uint64_t> fault_free_since_;  ///< in calls
+    Duration fault_free_from_;
     std::optional<Duration> all_blocked_since_;
     std::optional<Duration> stopped_at_;
     Duration last_end_;  ///< of a turn, or the stop

@@ -3,7 +3,7 @@
 #include "core/node/http.hpp"
 #include "core/node/node.hpp"
 #include "tools/adversary/call_model.hpp"
-#include "tools/adversary/grant_judge.hpp"
+#include "tools/adversary/grant_checker.hpp"
 #include "tools/adversary/http_answer.hpp"
 #include "tools/adversary/http_call.hpp"
 #include "tools/adversary/stage.hpp"
@@ -38,12 +38,12 @@ namespace lockstep::adversary {
 
 /// Keeps all HTTP calls of a run, and judges each answer by its status and documented members. It
 /// also objects if an answer, or the end of a grant, does not come.
-class HttpJudge {
+class HttpChecker {
 public:
     /// `logs` has the judge of each group.
-    HttpJudge(Stage& stage, std::vector<const RaftJudge*> logs);
-    HttpJudge(const HttpJudge&) = delete;
-    HttpJudge& operator=(const HttpJudge&) = delete;
+    HttpChecker(Stage& stage, std::vector<const RaftChecker*> logs);
+    HttpChecker(const HttpChecker&) = delete;
+    HttpChecker& operator=(const HttpChecker&) = delete;
 
     /// Returns the call's number.
     std::size_t on_sent(HttpCall call, NodeId server);
@@ -64,7 +64,7 @@ public:
         return hosts_[server.value].open;
     }
     std::uint32_t group_of(std::size_t lock) const { return groups_of_locks_[lock]; }
-    const GrantJudge& grants(std::uint32_t group) const { return grants_[group]; }
+    const GrantChecker& grants(std::uint32_t group) const { return grants_[group]; }
     const Grant* find(std::size_t lock, FencingToken token) const {
         return grants_[group_of(lock)].find(lock, token);
     }
@@ -90,7 +90,7 @@ private:
         sim::SimTime next_look{};  ///< the checks that read all calls are not made in each step
     };
 
-    // http_judge.cpp
+    // http_checker.cpp
     Consent consent_to(const Grant& grant) const;
     void on_success(std::size_t number, const HttpAnswer& answer);
     Grant& on_own_grant(const HttpCall& call, std::size_t lock, FencingToken token,
@@ -129,11 +129,11 @@ private:
     const std::string& name_of(std::size_t lock) const { return stage_.settings.locks[lock]; }
 
     Stage& stage_;
-    const std::vector<const RaftJudge*> logs_;
+    const std::vector<const RaftChecker*> logs_;
     std::vector<std::uint32_t> groups_of_locks_;
     HttpCalls calls_;
-    std::deque<GrantJudge> grants_;  ///< by group
-    std::deque<CallModel> models_;   ///< by lock
+    std::deque<GrantChecker> grants_;  ///< by group
+    std::deque<CallModel> models_;     ///< by lock
     /// By group: the step since which its committed table has been empty.
     std::vector<std::optional<std::uint64_t>> empty_since_;
     std::vector<Host> hosts_;  ///< by id

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/testing/common/update_judge.hpp"
+#include "tools/testing/common/update_checker.hpp"
 
 #include <map>
 #include <string_view>
@@ -11,9 +11,9 @@ namespace lockstep::tools::testing {
 /// Judges the calls of the outside service, which knows no tokens. A call is late if it takes
 /// effect after a later holder has begun its work. Only an idempotency key or a claim excuses that.
 /// Where a harmless call and a harmful one look the same, the evidence lists it as not judged.
-class CallJudge {
+class CallChecker {
 public:
-    CallJudge(const Plan& plan, Journal& journal, Evidence& evidence, Memory& memory)
+    CallChecker(const Plan& plan, Journal& journal, Evidence& evidence, Memory& memory)
         : plan_(plan), journal_(journal), evidence_(evidence), memory_(memory) {}
 
     /// Call this for each accepted request, of any kind. The request must stay alive.
@@ -26,10 +26,10 @@ private:
         const Request* request = nullptr;
     };
 
-    void judge_claim(const Request& call, const Claim& claim);
-    void judge_repeat(const Request& call, bool took_effect);
-    void judge_caller(const Request& call, const Hold& hold, const Claim& claim);
-    void leave_unjudged(Evidence::UnjudgedCalls what, const Request& call);
+    void check_claim(const Request& call, const Claim& claim);
+    void check_repeat(const Request& call, bool took_effect);
+    void check_caller(const Request& call, const Hold& hold, const Claim& claim);
+    void leave_unchecked(Evidence::UncheckedCalls what, const Request& call);
     Act& act_under(const NamedLock& lock);
 
     const Plan& plan_;

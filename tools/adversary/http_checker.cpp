@@ -1,5 +1,5 @@
 // Keeps the calls, and judges the answers that give or end a grant or session.
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/http_checker.hpp"
 
 #include "core/wire/shards.hpp"
 
@@ -35,7 +35,7 @@ const Promise revocation_untrue{
 
 namespace lockstep::adversary {
 
-HttpJudge::HttpJudge(Stage& stage, std::vector<const RaftJudge*> logs)
+HttpChecker::HttpChecker(Stage& stage, std::vector<const RaftChecker*> logs)
     : stage_(stage), logs_(std::move(logs)), hosts_(stage.settings.servers.size() + 1) {
     const auto groups = static_cast<std::uint32_t>(logs_.size());
     empty_since_.resize(groups);
@@ -63,7 +63,7 @@ HttpJudge::HttpJudge(Stage& stage, std::vector<const RaftJudge*> logs)
     }
 }
 
-std::size_t HttpJudge::on_sent(HttpCall call, NodeId server) {
+std::size_t HttpChecker::on_sent(HttpCall call, NodeId server) {
     if (stage_.tells()) {
         const std::string head =
             fmt::format("makes call {} at n{}: {} {}", cite_call(calls_.size() + 1), server.value,
@@ -83,30 +83,30 @@ std::size_t HttpJudge::on_sent(HttpCall call, NodeId server) {
     return calls_.size() - 1;
 }
 
-void HttpJudge::on_arrival(std::size_t number, LocalTime clock, std::uint64_t log_key) {
+void HttpChecker::on_arrival(std::size_t number, LocalTime clock, std::uint64_t log_key) {
     HttpCall::Fate& fate = calls_[number].fate;
     fate.arrived = clock;
     fate.log_key = log_key;
     hosts_[fate.server.value].open.push_back(number);
 }
 
-void HttpJudge::on_hangup(std::size_t number) {
+void HttpChecker::on_hangup(std::size_t number) {
     HttpCall& call = calls_[number];
     stage_.tell(stage_.caller_id(call.caller), "hangs up on call {}", cite_call(number + 1));
     if (!call.fate.hung_up) call.fate.hung_up = stage_.now;
 }
 
-void HttpJudge::on_sigterm(NodeId server) {
+void HttpChecker::on_sigterm(NodeId server) {
     for (const std::size_t number : open_at(server)) calls_[number].fate.stopped = stage_.now;
 }
 
-void HttpJudge::on_start(NodeId server) {
+void HttpChecker::on_start(NodeId server) {
     for (const std::size_t number : open_at(server)) calls_[number].fate.died = stage_.now;
     hosts_[server.value] = {.locks = std::vector<Shown>(models_.size())};
 }
 
-void HttpJudge::follow(NodeId server, std::uint32_t group, const lock::Table& table,
-                       LocalTime clock) {
+void HttpChecker::follow(NodeId server, std::uint32_t group, const lock::Table& table,
+                         LocalTime clock) {
     grants_[group].follow(*logs_[group], server, table);
     Host& host = hosts_[server.value];
     if (std::exchange(host.applied.at(group), table.applied()) == table.applied()) return;
@@ -117,7 +117,7 @@ void HttpJudge::follow(NodeId server, std::uint32_t group, const lock::Table& ta
     }
 }
 
-Consent HttpJudge::consent_to(const Grant& grant) const {
+Consent HttpChecker::consent_to(const Grant& grant) const {
     const CallModel& lock = models_[grant.lock];
     if (lock.is_released(grant) || lock.is_closed(grant.session, false) ||
         lock.is_closed(grant.session, true) || lock.is_revoked(grant, true))
@@ -125,7 +125,7 @@ Consent HttpJudge::consent_to(const Grant& grant) const {
     return lock.is_revoked(grant) ? Consent::AfterLease : Consent::None;
 }
 
-bool HttpJudge::has_ended(const HttpCall& call, bool expired) const {
+bool HttpChecker::has_ended(const HttpCall& call, bool expired) const {
     for (std::uint32_t group = 0; group < grants_.size(); ++group)
         if (const Lease* lease = grants_[group].find(call.session_in(group)); lease != nullptr)
             if (expired ? lease->expired : lease->ended.has_value()) return true;
@@ -133,7 +133,7 @@ bool HttpJudge::has_ended(const HttpCall& call, bool expired) const {
 }
 
 /// A repeated opening gets a new session only where the first has ended, so ids can overlap.
-bool HttpJudge::is_over(const HttpCall& call) const {
+bool HttpChecker::is_over(const HttpCall& call) const {
     for (std::uint32_t group = 0; group < grants_.size(); ++group) {
         const SessionId session = call.session_in(group);
         const Lease* lease = grants_[group].find(session);
@@ -148,7 +148,7 @@ bool HttpJudge::is_over(const HttpCall& call) const {
     return false;
 }
 
-void HttpJudge::tell_answer(const HttpCall& call, const node::Response& response) {
+void HttpChecker::tell_answer(const HttpCall& call, const node::Response& response) {
     const std::string head =
         fmt::format("answers call {}: {}", cite_call(call.fate.number), response.status);
     if (const auto answer = read_http_answer(response.body, stage_.settings.locks)) {
@@ -167,7 +167,8 @@ void HttpJudge::tell_answer(const HttpCall& call, const node::Response& response
                      head + main_members(response.body)});
 }
 
-std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::Response& response) {
+std::optional<HttpAnswer> HttpChecker::on_answer(std::size_t number,
+                                                 const node::Response& response) {
     HttpCall& call = calls_[number];
     LOCKSTEP_PROMISE(stage_, kinds::one_answer, !call.fate.answered,
                      "call {} gets an answer, but it is not open", cite_call(number + 1));
@@ -199,7 +200,7 @@ std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::R
     return answer;
 }
 
-void HttpJudge::on_success(std::size_t number, const HttpAnswer& answer) {
+void HttpChecker::on_success(std::size_t number, const HttpAnswer& answer) {
     HttpCall& call = calls_[number];
     if (call.verb == Verb::Show || call.verb == Verb::Watch)
         LOCKSTEP_PROMISE(stage_, kinds::well_formed,
@@ -241,7 +242,7 @@ void HttpJudge::on_success(std::size_t number, const HttpAnswer& answer) {
     }
 }
 
-void HttpJudge::check_confirmed(const HttpCall& call, std::uint32_t group) {
+void HttpChecker::check_confirmed(const HttpCall& call, std::uint32_t group) {
     LOCKSTEP_PROMISE(stage_, kinds::answer_not_confirmed,
                      logs_[group]->any_confirmed(call.fate.sent.step),
                      "{} {} gets 200, but no leader{} has been confirmed since the call began",
@@ -249,7 +250,7 @@ void HttpJudge::check_confirmed(const HttpCall& call, std::uint32_t group) {
 }
 
 /// For its holder, a grant is also over once a revocation or a close has been confirmed.
-void HttpJudge::check_not_ended(const HttpCall& call, const Grant& grant) {
+void HttpChecker::check_not_ended(const HttpCall& call, const Grant& grant) {
     const auto has_ended_it = [&](const HttpCall& other) {
         if (!other.succeeded_before(call.fate.sent.step)) return false;
         if (other.verb == Verb::Revoke)
@@ -274,8 +275,8 @@ void HttpJudge::check_not_ended(const HttpCall& call, const Grant& grant) {
         caller_text(stage_, call), stage_.lock_text(grant.lock), cite(grant.token));
 }
 
-Grant& HttpJudge::on_own_grant(const HttpCall& call, std::size_t lock, FencingToken token,
-                               sim::SimTime until) {
+Grant& HttpChecker::on_own_grant(const HttpCall& call, std::size_t lock, FencingToken token,
+                                 sim::SimTime until) {
     const std::uint32_t group = group_of(lock);
     if (const Grant* grant = find(lock, token)) {
         const bool in_session = call.session.empty() || call.session_in(group) == grant->session;
@@ -299,7 +300,7 @@ Grant& HttpJudge::on_own_grant(const HttpCall& call, std::size_t lock, FencingTo
     return grant;
 }
 
-void HttpJudge::on_acquired(std::size_t number, const HttpAnswer& answer) {
+void HttpChecker::on_acquired(std::size_t number, const HttpAnswer& answer) {
     const HttpCall& call = calls_[number];
     Grant& grant =
         on_own_grant(call, call.lock, answer.token, call.fate.sent.time + answer.valid_for);
@@ -324,7 +325,7 @@ void HttpJudge::on_acquired(std::size_t number, const HttpAnswer& answer) {
     grant.acquired_by = first_number;
 }
 
-void HttpJudge::on_session(const HttpCall& call, const HttpAnswer& answer) {
+void HttpChecker::on_session(const HttpCall& call, const HttpAnswer& answer) {
     HttpCall about = call;
     if (about.session.empty()) about.session = answer.session;
     const Moment sent = call.fate.sent;
@@ -368,7 +369,7 @@ void HttpJudge::on_session(const HttpCall& call, const HttpAnswer& answer) {
 }
 
 /// Only the grants whose minimum time a close has spared may be left.
-void HttpJudge::on_closed(const HttpCall& call) {
+void HttpChecker::on_closed(const HttpCall& call) {
     for (std::size_t lock = 0; lock < models_.size(); ++lock) {
         const CallModel& model = models_[lock];
         const SessionId session = call.session_in(group_of(lock));
@@ -384,7 +385,7 @@ void HttpJudge::on_closed(const HttpCall& call) {
     }
 }
 
-void HttpJudge::on_revoked(HttpCall& call, const HttpAnswer& answer) {
+void HttpChecker::on_revoked(HttpCall& call, const HttpAnswer& answer) {
     const Grant* grant = find(call.lock, answer.token);
     LOCKSTEP_PROMISE(stage_, kinds::revocation_untrue,
                      grant != nullptr && !grant->ended_before(call.fate.sent.step) &&

@@ -3,7 +3,7 @@
 #include "core/holder/calls.hpp"
 #include "core/holder/terms.hpp"
 #include "scenarios/world/guest_settings.hpp"
-#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/http_checker.hpp"
 #include "tools/adversary/stage.hpp"
 
 #include <algorithm>
@@ -74,7 +74,7 @@ struct Claim {
     Process* process = nullptr;
     std::size_t lock = 0;
     holder::Wish wish{};
-    Moment asked{};
+    Moment requested{};
     sim::SimTime first_since{};  ///< no earlier claim of the process has wanted the lock since then
 
     FencingToken token{};
@@ -94,9 +94,9 @@ struct Claim {
 /// Judges what docs/server/client.md promises an application, and what `lockstepctl lock` promises
 /// a job. Safety is judged against the committed log and the servers' own promises. Progress is
 /// demanded while the cluster is calm.
-class ClientJudge {
+class ClientChecker {
 public:
-    ClientJudge(Stage& stage, const HttpJudge& http) : stage_(stage), http_(http) {}
+    ClientChecker(Stage& stage, const HttpChecker& http) : stage_(stage), http_(http) {}
 
     Process& add_process(std::size_t caller, Duration lease);
     /// One of its calls was decided by its own cluster.
@@ -148,7 +148,7 @@ private:
     std::string calls_text(const Process& process, Moment since) const;
 
     Stage& stage_;
-    const HttpJudge& http_;
+    const HttpChecker& http_;
     std::deque<Process> processes_;
     std::deque<Claim> claims_;
     std::vector<Claim*> open_;  ///< those that are not over, oldest first

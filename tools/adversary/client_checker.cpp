@@ -1,4 +1,4 @@
-#include "tools/adversary/client_judge.hpp"
+#include "tools/adversary/client_checker.hpp"
 
 #include "core/base/in_seconds.hpp"
 #include "tools/adversary/call_model.hpp"
@@ -79,7 +79,7 @@ constexpr std::int64_t most_calls = 5;
 
 /// A client measures its wait by its own clock, which may be 1% slow.
 sim::SimTime end_of_wait(const Claim& claim) {
-    return claim.asked.time + stretch(claim.wish.wait.value_or(Duration()), Ppm{10'000});
+    return claim.requested.time + stretch(claim.wish.wait.value_or(Duration()), Ppm{10'000});
 }
 
 /// docs/server/client.md: the least time that the application has to stop after it has lost a lock.
@@ -89,13 +89,13 @@ Duration time_to_stop(Duration lease) {
 
 }  // namespace
 
-Process& ClientJudge::add_process(std::size_t caller, Duration lease) {
+Process& ClientChecker::add_process(std::size_t caller, Duration lease) {
     auto renewals = static_cast<std::int64_t>(renewals_in_lease.in(stage_.settings));
     if (mixed_clients.in(stage_.settings)) {
-        Prng luck(
+        Prng random(
             hash_words(stage_.settings.seed, hash_name("adversary/users"), processes_.size()));
-        lease = lease * luck.between(std::int64_t{1}, std::int64_t{3});
-        renewals = luck.between(renewals_by_default, renewals);
+        lease = lease * random.between(std::int64_t{1}, std::int64_t{3});
+        renewals = random.between(renewals_by_default, renewals);
     }
     // The real clients refuse other intervals.
     const Duration every = std::max(lease / renewals, holder::most_frequent_renewal);
@@ -104,7 +104,7 @@ Process& ClientJudge::add_process(std::size_t caller, Duration lease) {
         Process{processes_.size() + 1, caller, lease, is_chosen ? every : Duration()});
 }
 
-Claim& ClientJudge::on_request(Process& process, std::size_t lock, holder::Wish wish) {
+Claim& ClientChecker::on_request(Process& process, std::size_t lock, holder::Wish wish) {
     if (std::ranges::count(open_, &process, &Claim::process) == 0)
         process.busy_since = stage_.now.time;
     Claim& claim = claims_.emplace_back(
@@ -113,13 +113,13 @@ Claim& ClientJudge::on_request(Process& process, std::size_t lock, holder::Wish 
     return claim;
 }
 
-std::string ClientJudge::text_of(const Claim& claim) const {
+std::string ClientChecker::text_of(const Claim& claim) const {
     return fmt::format("{}'s {} of {}", stage_.settings.clients[claim.process->caller],
                        claim.token ? fmt::format("grant (token {})", cite(claim.token)) : "request",
                        stage_.lock_text(claim.lock));
 }
 
-std::string ClientJudge::calls_text(const Process& process, Moment since) const {
+std::string ClientChecker::calls_text(const Process& process, Moment since) const {
     const HttpCall* last = nullptr;
     std::size_t count = 0;
     for (const HttpCall& call : http_.calls()) {
@@ -137,34 +137,35 @@ std::string ClientJudge::calls_text(const Process& process, Moment since) const 
                                       : "has not answered");
 }
 
-Clue ClientJudge::clue_of_grant(const Claim& claim) const {
+Clue ClientChecker::clue_of_grant(const Claim& claim) const {
     return {fmt::format("At {}, its client allowed it to work until {}. {}",
                         time_text(claim.extended.time), time_text(claim.stops),
                         calls_text(*claim.process, claim.extended)),
             claim.extended};
 }
 
-Clue ClientJudge::clue_of_request(const Claim& claim) const {
-    Clue clue = http_.model(claim.lock).clue(claim.asked);
-    clue.facts += fmt::format(" The application asked at {}. {}", time_text(claim.asked.time),
-                              calls_text(*claim.process, claim.asked));
+Clue ClientChecker::clue_of_request(const Claim& claim) const {
+    Clue clue = http_.model(claim.lock).clue(claim.requested);
+    clue.facts += fmt::format(" The application asked at {}. {}", time_text(claim.requested.time),
+                              calls_text(*claim.process, claim.requested));
     return clue;
 }
 
-sim::SimTime ClientJudge::reaches_since(const Process& process) const {
+sim::SimTime ClientChecker::reaches_since(const Process& process) const {
     const Servers usable = stage_.members & process.knows;
-    if (usable == 0 || stage_.calm_since == sim::SimTime::never()) return sim::SimTime::never();
-    if ((usable & ~process.met_other_cluster) != 0) return stage_.calm_since;
-    return std::max(stage_.calm_since, process.busy_since) +
+    if (usable == 0 || stage_.fault_free_since == sim::SimTime::never())
+        return sim::SimTime::never();
+    if ((usable & ~process.met_other_cluster) != 0) return stage_.fault_free_since;
+    return std::max(stage_.fault_free_since, process.busy_since) +
            return_of_cluster * std::popcount(process.met_other_cluster);
 }
 
-sim::SimTime ClientJudge::free_since(const Process& process) const {
+sim::SimTime ClientChecker::free_since(const Process& process) const {
     return std::max(reaches_since(process), process.held_up_until);
 }
 
-void ClientJudge::on_wrong_address(Process& process, NodeId server,
-                                   bool is_of_other_cluster) const {
+void ClientChecker::on_wrong_address(Process& process, NodeId server,
+                                     bool is_of_other_cluster) const {
     std::optional<sim::SimTime>& since = process.only_other_cluster_since;
     if (!is_of_other_cluster) {
         if ((process.has_used & only(server)) != 0) since.reset();
@@ -176,7 +177,7 @@ void ClientJudge::on_wrong_address(Process& process, NodeId server,
     if (stage_.now.time - *since >= loss_of_cluster) process.gave_up_cluster = stage_.now.time;
 }
 
-void ClientJudge::on_cluster_changed(const Process& process) const {
+void ClientChecker::on_cluster_changed(const Process& process) const {
     const Duration lasted = process.met_other_cluster == 0
                                 ? Duration()
                                 : stage_.now.time - process.first_met_other_cluster;
@@ -188,7 +189,7 @@ void ClientJudge::on_cluster_changed(const Process& process) const {
                     stage_.settings.clients[process.caller], span_in_seconds(lasted)));
 }
 
-void ClientJudge::on_decision(Process& process, NodeId server) const {
+void ClientChecker::on_decision(Process& process, NodeId server) const {
     process.has_met_cluster = true;
     process.has_used |= only(server);
     if (process.met_other_cluster == 0) return;
@@ -199,33 +200,33 @@ void ClientJudge::on_decision(Process& process, NodeId server) const {
 }
 
 /// The answers that are on their way stay as slow as they were.
-void ClientJudge::set_answer_time(Duration time) {
+void ClientChecker::set_answer_time(Duration time) {
     if (time < answer_time)
         for (Process& process : processes_) process.hold_up(stage_.now.time + answer_time);
     answer_time = time;
 }
 
-bool ClientJudge::met_dead_connection(const Process& process) const {
+bool ClientChecker::met_dead_connection(const Process& process) const {
     const Duration lately = process.lease + late_acquire + dead_connection * 2;
     return process.met_dead_connection > stage_.now.time - lately;
 }
 
-Duration ClientJudge::delay_of(const Process& process) const {
+Duration ClientChecker::delay_of(const Process& process) const {
     return answer_time * most_calls + (met_dead_connection(process) ? dead_connection : Duration());
 }
 
 /// docs/server/client.md: if a dead connection has swallowed a call that waits, the client repeats
 /// the call after a lease.
-Duration ClientJudge::delay_of_wait(const Process& process) const {
+Duration ClientChecker::delay_of_wait(const Process& process) const {
     return delay_of(process) + (met_dead_connection(process) ? process.lease : Duration());
 }
 
 /// An application gives up soon after its wait. Was that enough for the calls that it needed?
-bool ClientJudge::had_time_for(const Claim& claim) const {
+bool ClientChecker::had_time_for(const Claim& claim) const {
     const Process& process = *claim.process;
-    const sim::SimTime lately = claim.asked.time - delay_of_wait(process);
+    const sim::SimTime lately = claim.requested.time - delay_of_wait(process);
     const auto has_session = [&](const Claim* other) {
-        return other->process == &process && other->token && other->granted < claim.asked.time;
+        return other->process == &process && other->token && other->granted < claim.requested.time;
     };
     const auto gave_back = [&](const Claim& other) {
         return other.process == &process && other.lock == claim.lock && other.over > lately;
@@ -233,17 +234,18 @@ bool ClientJudge::had_time_for(const Claim& claim) const {
     // A free lock in an open session needs one call.
     const bool is_simple = std::ranges::any_of(open_, has_session) &&
                            std::ranges::none_of(claims_, gave_back) &&
-                           std::ranges::none_of(http_.model(claim.lock).since(claim.asked.step),
+                           std::ranges::none_of(http_.model(claim.lock).since(claim.requested.step),
                                                 &CallModel::State::taken);
-    const Duration had = stage_.now.time - claim.asked.time - claim.wish.wait.value_or(Duration());
+    const Duration had =
+        stage_.now.time - claim.requested.time - claim.wish.wait.value_or(Duration());
     if (is_simple && claim.wish.wait == Duration()) return answer_time * 2 < had;
     // A connection that died during the wait has swallowed the refusal at its end.
-    if (process.met_dead_connection >= claim.asked.time && had < dead_connection) return false;
+    if (process.met_dead_connection >= claim.requested.time && had < dead_connection) return false;
     return delay_of_wait(process) < had;
 }
 
-void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
-                           sim::SimTime ends) {
+void ClientChecker::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
+                             sim::SimTime ends) {
     const Grant* grant = http_.find(claim.lock, token);
     const HttpCall* call = grant == nullptr ? nullptr : &http_.model(claim.lock).call_for(*grant);
     const bool is_new = grant != nullptr && !is_used(*grant);
@@ -251,7 +253,7 @@ void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
     claim.granted = stage_.now.time;
     LOCKSTEP_PROMISE(stage_, kinds::grant_of_other_request,
                      is_new && call->process == claim.process->number &&
-                         call->fate.sent.step > claim.asked.step &&
+                         call->fate.sent.step > claim.requested.step &&
                          call->value == claim.wish.value && call->at_least == claim.wish.at_least,
                      "{} was not made for this request, with its value and minimum time",
                      text_of(claim));
@@ -260,7 +262,7 @@ void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
     on_extension(claim, stops, ends);
 }
 
-void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime ends) {
+void ClientChecker::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime ends) {
     const sim::SimTime now = stage_.now.time;
     if (stage_.tells())
         stage_.tell(stage_.caller_id(claim.process->caller),
@@ -284,7 +286,7 @@ void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime en
     claim.extended = stage_.now;
 }
 
-void ClientJudge::on_loss(Claim& claim, Setback setback) {
+void ClientChecker::on_loss(Claim& claim, Setback setback) {
     const Grant& grant = *http_.find(claim.lock, claim.token);
     const CallModel& model = http_.model(claim.lock);
     const bool is_true =
@@ -298,27 +300,27 @@ void ClientJudge::on_loss(Claim& claim, Setback setback) {
     const Duration lease = claim.process->lease;
     LOCKSTEP_PROMISE_WITH(
         stage_, kinds::lost_beside_healthy_cluster,
-        setback == Setback::RenewalRefused || stage_.calm_since > claim.stops - lease ||
+        setback == Setback::RenewalRefused || stage_.fault_free_since > claim.stops - lease ||
             (stage_.members & claim.process->knows) == 0,
         clue_of_grant(claim), "{} is lost, although the servers have answered for a whole lease",
         text_of(claim));
     claim.lost = true;
 }
 
-void ClientJudge::on_refusal(Claim& claim, Setback setback) {
-    const Duration took = stage_.now.time - claim.asked.time;
+void ClientChecker::on_refusal(Claim& claim, Setback setback) {
+    const Duration took = stage_.now.time - claim.requested.time;
     if (setback == Setback::ClusterChanged) on_cluster_changed(*claim.process);
     if (setback == Setback::Busy) {
         // The clocks of clients are at most 1% slow, and none is fast.
         LOCKSTEP_PROMISE(stage_, kinds::wait_too_short, claim.wish.wait && took >= *claim.wish.wait,
                          "{} is refused after {}, before its wait is over", text_of(claim),
                          span_in_seconds(took));
-        const auto states = http_.model(claim.lock).since(claim.asked.step);
-        const bool follows_own = claim.first_since > claim.asked.time ||
+        const auto states = http_.model(claim.lock).since(claim.requested.step);
+        const bool follows_own = claim.first_since > claim.requested.time ||
                                  std::ranges::any_of(open_, [&](const Claim* other) {
                                      return other->process == claim.process &&
                                             other->lock == claim.lock &&
-                                            other->asked.step < claim.asked.step;
+                                            other->requested.step < claim.requested.step;
                                  });
         LOCKSTEP_PROMISE(stage_, kinds::free_lock_refused,
                          follows_own || std::ranges::any_of(states, &CallModel::State::taken),
@@ -329,8 +331,8 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
                          setback != Setback::Rejected && setback != Setback::Unsupported,
                          "{} fails with an error, although it is valid", text_of(claim));
         LOCKSTEP_PROMISE_WITH(stage_, kinds::gives_up_on_healthy_cluster,
-                              free_since(*claim.process) > claim.asked.time ||
-                                  claim.first_since > claim.asked.time || !had_time_for(claim),
+                              free_since(*claim.process) > claim.requested.time ||
+                                  claim.first_since > claim.requested.time || !had_time_for(claim),
                               Clue({clue_of_request(claim).facts}),
                               "{} ends without an answer after {}, although the cluster has been "
                               "healthy all the time",
@@ -339,7 +341,7 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
     on_end(claim);
 }
 
-void ClientJudge::on_end(Claim& claim) {
+void ClientChecker::on_end(Claim& claim) {
     if (claim.over) return;
     if (claim.token) check_belief(claim);
     claim.over = stage_.now.time;
@@ -348,11 +350,11 @@ void ClientJudge::on_end(Claim& claim) {
     if (claim.keeps_minimum_time) kept_.push_back(&claim);
     for (Claim* other : open_)
         if (other->process == claim.process && other->lock == claim.lock &&
-            other->asked.step > claim.asked.step)
+            other->requested.step > claim.requested.step)
             other->first_since = stage_.now.time;
 }
 
-void ClientJudge::check_belief(const Claim& claim) {
+void ClientChecker::check_belief(const Claim& claim) {
     const Grant& grant = *http_.find(claim.lock, claim.token);
     LOCKSTEP_PROMISE_WITH(stage_, kinds::believes_too_long,
                           !grant.ended || grant.ended->time >= claim.ends ||
@@ -362,7 +364,7 @@ void ClientJudge::check_belief(const Claim& claim) {
                           span_in_seconds(claim.ends - grant.ended.value_or(stage_.now).time));
 }
 
-void ClientJudge::check() {
+void ClientChecker::check() {
     const sim::SimTime now = stage_.now.time;
     for (Claim* claim : open_) {
         if (!claim->token) continue;
@@ -376,7 +378,7 @@ void ClientJudge::check() {
             stage_, kinds::loss_not_told, now < claim->stops, clue_of_grant(*claim),
             "{} is not reported lost, although its deadline has passed", text_of(*claim));
         const Process& process = *claim->process;
-        if ((stage_.members & process.knows) == 0 || stage_.calm_since > now - lease / 2 ||
+        if ((stage_.members & process.knows) == 0 || stage_.fault_free_since > now - lease / 2 ||
             now < claim->granted + stage_.soon() + answer_time * 2 + lease / 5)
             continue;
         // A renewal may wait for the answer to another, and docs/server/http.md gives it a sixth of
@@ -405,37 +407,38 @@ void ClientJudge::check() {
             "{} ends before its minimum time, although its job has run", text_of(*claim));
         return grant.ended.has_value();
     });
-    if (!stage_.is_calm()) return;
+    if (!stage_.is_fault_free()) return;
     for (const Claim* claim : open_)
         if (claim->waits() && free_since(*claim->process) <= now) check_wait(*claim);
     for (std::size_t lock = 0; lock < stage_.settings.locks.size(); ++lock) check_leftover(lock);
 }
 
-void ClientJudge::check_wait(const Claim& claim) {
+void ClientChecker::check_wait(const Claim& claim) {
     const sim::SimTime now = stage_.now.time;
     const Duration enough = late_acquire + stage_.soon() + delay_of_wait(*claim.process);
     // A fault may have lost the call. A client may repeat it more rarely the longer it has waited.
-    sim::SimTime from = std::max(free_since(*claim.process), claim.asked.time);
-    if (claim.asked.time < stage_.calm_since)
-        from = from + std::max(claim.process->lease, stage_.calm_since - claim.asked.time) * 2;
+    sim::SimTime from = std::max(free_since(*claim.process), claim.requested.time);
+    if (claim.requested.time < stage_.fault_free_since)
+        from = from +
+               std::max(claim.process->lease, stage_.fault_free_since - claim.requested.time) * 2;
     if (claim.wish.wait)
         LOCKSTEP_PROMISE_WITH(
             stage_, kinds::wait_too_long,
             stage_.is_within("client: end of a wait", std::max(from, end_of_wait(claim)), enough),
             clue_of_request(claim), "{} still waits after {}, although the cluster is healthy",
-            text_of(claim), span_in_seconds(now - claim.asked.time));
+            text_of(claim), span_in_seconds(now - claim.requested.time));
     const CallModel::State& state = http_.model(claim.lock).now();
     const bool follows_own = std::ranges::any_of(open_, [&](const Claim* other) {
         return other->process == claim.process && other->lock == claim.lock &&
-               other->asked.step < claim.asked.step;
+               other->requested.step < claim.requested.step;
     });
     if (state.taken || follows_own) return;
     from = std::max({from, claim.first_since, state.began.time, claim.process->dead_wait_until});
     const Grant* revoked = claim.process->has_left_call ? last_revoked(claim) : nullptr;
-    if (revoked != nullptr && revoked->began.step > claim.asked.step && !is_used(*revoked)) {
+    if (revoked != nullptr && revoked->began.step > claim.requested.step && !is_used(*revoked)) {
         // The client may never have heard of this grant: its connection is dead, and renewals list
         // no revoked grant. It then repeats its call, and the longer it has waited, the later.
-        const Duration waited = revoked->began.time - claim.asked.time;
+        const Duration waited = revoked->began.time - claim.requested.time;
         from = std::max(from, revoked->began.time + std::max(claim.process->lease, waited) * 2);
     }
     LOCKSTEP_PROMISE_WITH(
@@ -447,7 +450,7 @@ void ClientJudge::check_wait(const Claim& claim) {
 }
 
 /// A renewal also keeps the grants that the application has given up, or has never heard of.
-void ClientJudge::check_leftover(std::size_t lock) {
+void ClientChecker::check_leftover(std::size_t lock) {
     const Grant* grant = http_.find(lock, http_.model(lock).now().token);
     if (grant == nullptr) return;
     const auto uses_it = [&](const Claim* claim) {
@@ -461,7 +464,7 @@ void ClientJudge::check_leftover(std::size_t lock) {
         free_since(process) > stage_.now.time)
         return;
     sim::SimTime from = std::max(grant->began.time, free_since(process));
-    if (grant->began.time < stage_.calm_since || http_.model(lock).is_revoked(*grant))
+    if (grant->began.time < stage_.fault_free_since || http_.model(lock).is_revoked(*grant))
         from = from + process.lease;
     for (const Claim& claim : claims_) {
         // A close that spares a job's minimum time also spares that of a late copy of its acquire.
@@ -490,10 +493,10 @@ void ClientJudge::check_leftover(std::size_t lock) {
         grant->label, stage_.lock_text(lock), cite(grant->token));
 }
 
-const Grant* ClientJudge::last_revoked(const Claim& claim) const {
+const Grant* ClientChecker::last_revoked(const Claim& claim) const {
     const CallModel& model = http_.model(claim.lock);
     const Grant* last = nullptr;
-    for (const CallModel::State& state : model.since(claim.asked.step)) {
+    for (const CallModel::State& state : model.since(claim.requested.step)) {
         const Grant* grant = http_.find(claim.lock, state.token);
         if (grant != nullptr && model.call_for(*grant).process == claim.process->number &&
             model.is_revoked(*grant))
@@ -502,26 +505,26 @@ const Grant* ClientJudge::last_revoked(const Claim& claim) const {
     return last;
 }
 
-bool ClientJudge::is_used(const Grant& grant) const {
+bool ClientChecker::is_used(const Grant& grant) const {
     return std::ranges::any_of(claims_, [&](const Claim& claim) {
         return claim.lock == grant.lock && claim.token == grant.token;
     });
 }
 
 /// In a calm cluster, a client neither gives up its place nor waits outside of the queue.
-void ClientJudge::check_order(const Claim& claim) {
+void ClientChecker::check_order(const Claim& claim) {
     for (const Claim* other : open_) {
         if (other->lock != claim.lock || !other->waits() || other->process == claim.process ||
-            other->process->has_left_call || free_since(*other->process) > other->asked.time)
+            other->process->has_left_call || free_since(*other->process) > other->requested.time)
             continue;
         const sim::SimTime asked_before =
-            claim.asked.time - late_acquire - stage_.soon() - delay_of_wait(*other->process);
+            claim.requested.time - late_acquire - stage_.soon() - delay_of_wait(*other->process);
         const bool is_first = std::ranges::none_of(open_, [&](const Claim* own) {
             return own->process == other->process && own->lock == other->lock &&
-                   own->asked.step < other->asked.step;
+                   own->requested.step < other->requested.step;
         });
         const bool still_waits =
-            !other->wish.wait || other->asked.time + *other->wish.wait > stage_.now.time;
+            !other->wish.wait || other->requested.time + *other->wish.wait > stage_.now.time;
         // A session cannot join the queue until its revoked grant has ended.
         const Grant* revoked = last_revoked(*other);
         if (revoked != nullptr && revoked->ended.value_or(stage_.now).time > asked_before) continue;
@@ -530,21 +533,21 @@ void ClientJudge::check_order(const Claim& claim) {
             !is_first || !still_waits || other->first_since > asked_before,
             Clue({fmt::format(
                 "{} asked at {}, and {} at {}. {}", stage_.settings.clients[claim.process->caller],
-                time_text(claim.asked.time), stage_.settings.clients[other->process->caller],
-                time_text(other->asked.time), calls_text(*other->process, other->asked))}),
+                time_text(claim.requested.time), stage_.settings.clients[other->process->caller],
+                time_text(other->requested.time), calls_text(*other->process, other->requested))}),
             "{} overtakes {}, although the cluster has been healthy", text_of(claim),
             text_of(*other));
     }
 }
 
-void ClientJudge::on_observed(const Claim& watch, const holder::Answer& answer) {
+void ClientChecker::on_observed(const Claim& watch, const holder::Answer& answer) {
     stage_.tell(stage_.caller_id(watch.process->caller), "observes that {} has token {}",
                 stage_.lock_text(watch.lock), cite(answer.token));
     const CallModel& model = http_.model(watch.lock);
     const Grant* grant = http_.find(watch.lock, answer.token);
     const bool has_names = grant == nullptr || (answer.holder == grant->label &&
                                                 answer.value == model.call_for(*grant).value);
-    const bool was_true = std::ranges::count(model.since(watch.asked.step), answer.token,
+    const bool was_true = std::ranges::count(model.since(watch.requested.step), answer.token,
                                              &CallModel::State::token) > 0;
     LOCKSTEP_PROMISE_WITH(stage_, kinds::observes_wrong_holder,
                           answer.kind == holder::Answer::Kind::Yes && was_true && has_names,
@@ -555,19 +558,19 @@ void ClientJudge::on_observed(const Claim& watch, const holder::Answer& answer) 
     LOCKSTEP_PROMISE(
         stage_, kinds::wait_too_short,
         answer.token != watch.token ||
-            (watch.wish.wait && stage_.now.time >= watch.asked.time + *watch.wish.wait),
+            (watch.wish.wait && stage_.now.time >= watch.requested.time + *watch.wish.wait),
         "an observer of {} gets the same holder before its wait is over",
         stage_.lock_text(watch.lock));
 }
 
-void ClientJudge::check_watch(const Claim& watch) {
+void ClientChecker::check_watch(const Claim& watch) {
     if (free_since(*watch.process) > stage_.now.time) return;
-    const auto states = http_.model(watch.lock).since(watch.asked.step);
+    const auto states = http_.model(watch.lock).since(watch.requested.step);
     const auto seen =
         std::ranges::find(states.rbegin(), states.rend(), watch.token, &CallModel::State::token);
     sim::SimTime due = seen == states.rbegin() ? sim::SimTime::never() : seen.base()->began.time;
     if (watch.wish.wait) due = std::min(due, end_of_wait(watch));
-    due = std::max({due, watch.asked.time, free_since(*watch.process)});
+    due = std::max({due, watch.requested.time, free_since(*watch.process)});
     LOCKSTEP_PROMISE_WITH(
         stage_, kinds::observer_not_told,
         stage_.now.time - std::max(stage_.soon(), seconds(1)) - delay_of_wait(*watch.process) <=

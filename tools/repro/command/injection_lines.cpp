@@ -1,4 +1,4 @@
-#include "tools/repro/command/strike_lines.hpp"
+#include "tools/repro/command/injection_lines.hpp"
 
 #include "core/base/format.hpp"
 
@@ -9,7 +9,7 @@
 namespace lockstep::repro::command {
 namespace {
 
-std::optional<sim::SimTime> time_of_strike(const harness::Outcome& outcome, std::size_t fault) {
+std::optional<sim::SimTime> time_of_injection(const harness::Outcome& outcome, std::size_t fault) {
     for (const harness::LoggedEvent& logged : outcome.log)
         if (const auto* started =
                 std::get_if<sim::FaultStarted>(std::get_if<sim::WorldEvent>(&logged.what));
@@ -27,15 +27,15 @@ std::string pin_lines(const harness::Outcome& outcome, const scenario::Resolved&
     std::size_t count = 0;
     for (const auto& [listed, planned] : settings.chosen_strikes) {
         const sim::Fault& fault = settings.plan.at(planned);
-        const auto struck = time_of_strike(outcome, planned);
-        if (!struck || ++count > most_lines) continue;
+        const auto injected = time_of_injection(outcome, planned);
+        if (!injected || ++count > most_lines) continue;
         const bool at_point =
-            fault.trigger && *struck < sim::SimTime{} + fault.start + fault.trigger->within;
+            fault.trigger && *injected < sim::SimTime{} + fault.start + fault.trigger->within;
         const std::string pin =
             at_point ? fmt::format(R"(when = {{ point = "{}", at = "{}" }})", fault.trigger->what,
                                    sim::to_string(fault.trigger->where.value_or(fault.aim)))
                      : fmt::format(R"(at = "{}" and run.exact_times = true)",
-                                   sim::to_string(*struck - sim::SimTime{}));
+                                   sim::to_string(*injected - sim::SimTime{}));
         const std::string advice = fmt::format(
             "  pin        each seed chooses where fault[{}] is injected; to keep this place, write",
             listed + 1);

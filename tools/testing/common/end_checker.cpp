@@ -1,4 +1,4 @@
-#include "tools/testing/common/end_judge.hpp"
+#include "tools/testing/common/end_checker.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
@@ -45,11 +45,11 @@ std::vector<const Strand*> cycle_among(const std::vector<const Strand*>& waiting
 
 }  // namespace
 
-std::size_t EndJudge::worker_of(const Strand& strand) const {
+std::size_t EndChecker::worker_of(const Strand& strand) const {
     return strand.life->worker() % run_.plan.turns.size();
 }
 
-std::uint64_t EndJudge::calls_of_other_kinds(std::size_t worker) const {
+std::uint64_t EndChecker::calls_of_other_kinds(std::size_t worker) const {
     const std::vector<std::size_t>& kinds = run_.plan.first_of_kind;
     std::uint64_t calls = 0;
     for (std::size_t other = 0; other < kinds.size(); ++other)
@@ -57,21 +57,21 @@ std::uint64_t EndJudge::calls_of_other_kinds(std::size_t worker) const {
     return calls;
 }
 
-void EndJudge::on_begin(Strand& strand) const {
+void EndChecker::on_begin(Strand& strand) const {
     strand.turn.calls_of_worker_before = calls_of_.at(worker_of(strand));
     strand.turn.calls_of_other_kinds_before = calls_of_other_kinds(worker_of(strand));
 }
 
-void EndJudge::on_call(Strand& strand) {
+void EndChecker::on_call(Strand& strand) {
     all_blocked_since_.reset();
     ++calls_, ++strand.turn.calls, ++strand.idle_calls, ++calls_of_.at(worker_of(strand));
 }
 
-std::uint64_t EndJudge::calls_during(const Strand& turn) const {
+std::uint64_t EndChecker::calls_during(const Strand& turn) const {
     return calls_of_.at(worker_of(turn)) - turn.turn.calls_of_worker_before;
 }
 
-void EndJudge::measure(const Strand& turn, std::uint64_t calls) {
+void EndChecker::measure(const Strand& turn, std::uint64_t calls) {
     const std::size_t own = worker_of(turn);
     seen_.calls_with_tasks.at(own) = std::max(seen_.calls_with_tasks.at(own), calls);
     seen_.calls_around_a_turn =
@@ -79,13 +79,13 @@ void EndJudge::measure(const Strand& turn, std::uint64_t calls) {
                  calls + calls_of_other_kinds(own) - turn.turn.calls_of_other_kinds_before);
 }
 
-void EndJudge::on_new_call(const Strand& turn) {
+void EndChecker::on_new_call(const Strand& turn) {
     std::uint64_t& most = seen_.calls_to_last_loop.at(run_.plan.first_of_kind[worker_of(turn)]);
     most = std::max(most, calls_during(turn));
     measure(turn, calls_during(turn));
 }
 
-void EndJudge::on_turn_ended(const Strand& strand, Actor worker) {
+void EndChecker::on_turn_ended(const Strand& strand, Actor worker) {
     const std::size_t own = worker_of(strand);
     ++calls_, ++turns_, ++calls_of_.at(own);
     last_end_ = run_.now();
@@ -115,7 +115,7 @@ void EndJudge::on_turn_ended(const Strand& strand, Actor worker) {
     seen_.enough_work = run_.now();
 }
 
-bool EndJudge::awaits_turn(Duration begun_by) const {
+bool EndChecker::awaits_turn(Duration begun_by) const {
     return std::ranges::any_of(strands_, [&](const Strand* one) {
         const Strand::Turn& turn = one->turn;
         if (one->is_task || !one->is_busy || turn.began > begun_by ||
@@ -132,33 +132,33 @@ bool EndJudge::awaits_turn(Duration begun_by) const {
     });
 }
 
-void EndJudge::on_calm() {
-    if (calm_since_) return;
-    calm_since_ = calls_;
-    calm_from_ = run_.now();
-    calls_before_calm_ = calls_of_;
+void EndChecker::on_fault_free() {
+    if (fault_free_since_) return;
+    fault_free_since_ = calls_;
+    fault_free_from_ = run_.now();
+    calls_before_fault_free_ = calls_of_;
 }
 
-std::uint64_t EndJudge::calm_calls() const {
-    const std::uint64_t all = calls_ - calm_since_.value_or(calls_);
+std::uint64_t EndChecker::fault_free_calls() const {
+    const std::uint64_t all = calls_ - fault_free_since_.value_or(calls_);
     std::uint64_t slowest = all;
     for (const Strand* one : strands_) {
         if (one->is_task || one->is_blocked) continue;
         const std::size_t worker = worker_of(*one);
-        slowest = std::min(slowest, (calls_of_.at(worker) - calls_before_calm_.at(worker)) *
+        slowest = std::min(slowest, (calls_of_.at(worker) - calls_before_fault_free_.at(worker)) *
                                         run_.plan.turns.size());
     }
     return std::max(slowest, all - std::min(all, calls_beside_slow_worker));
 }
 
-bool EndJudge::has_seen_enough() const {
+bool EndChecker::has_seen_enough() const {
     return working_turns_ >= std::max<std::size_t>(4, run_.plan.turns.size() + 1);
 }
 
-bool EndJudge::wants_more_time() {
-    on_calm();
+bool EndChecker::wants_more_time() {
+    on_fault_free();
     if (run_.promises.has_reached_goals() || !run_.would_hear(Rule::Own)) return false;
-    const std::uint64_t calls = calls_ - calm_since_.value_or(calls_);
+    const std::uint64_t calls = calls_ - fault_free_since_.value_or(calls_);
     // All strands are also blocked in the moment before one of them wakes up.
     if (std::ranges::count(strands_, false, &Strand::is_blocked) > 0)
         all_blocked_since_.reset();
@@ -167,7 +167,8 @@ bool EndJudge::wants_more_time() {
     const bool can_go_on =
         run_.now() - std::max(last_end_, all_blocked_since_.value_or(run_.now())) <
         longest_last_turn;
-    if (run_.pace.is_patient(calm_calls(), run_.now() - calm_from_, run_.has_read_clock) &&
+    if (run_.pace.is_patient(fault_free_calls(), run_.now() - fault_free_from_,
+                             run_.has_read_clock) &&
         can_go_on)
         return true;
     if (!finds_deadlock(run_.setting.lease)) run_.promises.give_up_goals(calls);
@@ -176,7 +177,7 @@ bool EndJudge::wants_more_time() {
 
 /// During a fault, workers can wait for each other for a while. That is a deadlock only if they
 /// still wait after all faults have ended.
-bool EndJudge::finds_deadlock(Duration settle) {
+bool EndChecker::finds_deadlock(Duration settle) {
     std::vector<const Strand*> waiting;
     for (const Strand* one : strands_)
         if (one->waits_for != nullptr && run_.now() - run_.line(one->wait).at >= settle)
@@ -191,7 +192,7 @@ bool EndJudge::finds_deadlock(Duration settle) {
     }
     notes.push_back(
         run_.note(nobody, Journal::Weight::Detail, std::string("they still wait for each other")));
-    run_.object(
+    run_.report(
         {Rule::Deadlock, "deadlock", "deadlock: " + joined(waits, ", and "),
          "The workers take these locks in different orders. Each renews its lease while it waits, "
          "so no lease expires. Take the locks in one order everywhere. Or limit the second wait, "
@@ -201,7 +202,7 @@ bool EndJudge::finds_deadlock(Duration settle) {
 }
 
 /// A leader or a follower may loop for ever, if its turns never end and it minds its lock.
-bool EndJudge::is_service(const Strand& strand) const {
+bool EndChecker::is_service(const Strand& strand) const {
     const Life& life = *strand.life;
     if ((run_.pace.finishers & (1U << (life.worker() % run_.plan.turns.size()))) != 0 ||
         (seen_.finishers & (1U << life.worker())) != 0)
@@ -211,7 +212,7 @@ bool EndJudge::is_service(const Strand& strand) const {
 }
 
 /// True if the strand keeps asking for a lock that no worker holds.
-bool EndJudge::waits_for_service(const Strand& strand) const {
+bool EndChecker::waits_for_service(const Strand& strand) const {
     const FailedAcquire& failed = strand.turn.failed_acquire;
     const bool polls = failed.lock != nullptr && failed.asker == &strand &&
                        run_.now() - run_.line(failed.note).at < longest_last_turn / 2;
@@ -224,11 +225,11 @@ bool EndJudge::waits_for_service(const Strand& strand) const {
            });
 }
 
-Duration EndJudge::time_of_a_turn() const {
+Duration EndChecker::time_of_a_turn() const {
     return std::max({longest_last_turn, run_.pace.longest_turn * 4, seen_.longest_turn * 4});
 }
 
-bool EndJudge::is_overdue(const Strand& strand) const {
+bool EndChecker::is_overdue(const Strand& strand) const {
     const std::uint64_t usual =
         std::max({run_.pace.most_calls, seen_.most_calls,
                   run_.pace.calls_to_last_loop.at(run_.plan.first_of_kind[worker_of(strand)])});
@@ -238,7 +239,7 @@ bool EndJudge::is_overdue(const Strand& strand) const {
                                           strand.idle_calls >= calls * credit_for_progress);
 }
 
-bool EndJudge::is_over(Duration settle, bool is_still, bool judges) {
+bool EndChecker::is_over(Duration settle, bool is_still, bool checks) {
     if (!stopped_at_) {
         stopped_at_ = last_end_ = run_.now();
         has_progress_ = false;
@@ -250,12 +251,12 @@ bool EndJudge::is_over(Duration settle, bool is_still, bool judges) {
     if (std::ranges::none_of(strands_, is_in_turn)) {
         // A process exits with its tasks, but gives them a moment.
         if (!has_settled && std::ranges::count(strands_, true, &Strand::is_busy) > 0) return false;
-        has_judged_end_ = true;
+        has_checked_end_ = true;
         run_.promises.on_end();
         return true;
     }
     if (!has_settled) return false;
-    if (finds_deadlock(is_still ? Duration() : settle) || !judges) return true;
+    if (finds_deadlock(is_still ? Duration() : settle) || !checks) return true;
 
     // Whoever waits for another one is not to blame, unless all wait.
     std::vector<const Strand*> busy;
@@ -289,13 +290,13 @@ bool EndJudge::is_over(Duration settle, bool is_still, bool judges) {
         return true;
     }
     // Others may merely poll for the lock of the one that hangs.
-    object(**std::ranges::max_element(busy, {}, [&](const Strand* one) {
+    report(**std::ranges::max_element(busy, {}, [&](const Strand* one) {
         return std::pair(!is_service(*one), one->life->holds().size());
     }));
     return true;
 }
 
-void EndJudge::object(const Strand& strand) {
+void EndChecker::report(const Strand& strand) {
     std::vector<std::string> held;
     for (const Hold* hold : strand.life->holds())
         if (!hold->lost) held.push_back(hold->lock->name);
@@ -313,7 +314,7 @@ void EndJudge::object(const Strand& strand) {
             ? ""
             : " Give its loop a way out. If it is meant to go on, leave it when me.stopping() is "
               "true.";
-    run_.promises.object(
+    run_.promises.report(
         "worker-never-finishes", strand.life->worker(),
         "never ends its turn" + (held.empty() ? "" : ", and keeps " + joined(held)), what + advice);
 }

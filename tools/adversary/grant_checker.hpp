@@ -2,7 +2,7 @@
 
 #include "core/lock/table.hpp"
 #include "properties/audit/table_audit.hpp"
-#include "tools/adversary/raft_judge.hpp"
+#include "tools/adversary/raft_checker.hpp"
 #include "tools/adversary/stage.hpp"
 #include "tools/adversary/table_words.hpp"
 
@@ -66,16 +66,16 @@ enum class Consent : std::uint8_t {
 /// Follows the committed log of one group, and judges what happens to each grant that an answer
 /// has named. It applies the log to a table of its own, which never restarts or gets a snapshot.
 /// It looks only at who holds each lock, so its verdicts do not depend on that table being right.
-class GrantJudge {
+class GrantChecker {
 public:
     using ConsentTo = std::function<Consent(const Grant&)>;
 
     /// With `modelled`, each entry is also compared with audit::LockModel, which knows no orders.
-    GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, bool modelled);
+    GrantChecker(Stage& stage, std::uint32_t group, ConsentTo consent, bool modelled);
 
     /// Applies what was committed since the last call. Then the server's table must be the one
     /// that the log gives.
-    void follow(const RaftJudge& log, NodeId server, const lock::Table& table);
+    void follow(const RaftChecker& log, NodeId server, const lock::Table& table);
 
     /// An answer to `caller` names this grant, and promises it until that time. Objects unless the
     /// grant is committed.
@@ -106,7 +106,7 @@ public:
 private:
     void follow_entry(const raft::Entry& entry);
     void apply(const raft::Entry& entry);
-    Clue clue_of_state(const RaftJudge& log, NodeId server, const lock::Table& table) const;
+    Clue clue_of_state(const RaftChecker& log, NodeId server, const lock::Table& table) const;
     void follow_queues();
     void follow_sessions();
     void follow_lock(std::size_t lock);

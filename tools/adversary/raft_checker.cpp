@@ -1,4 +1,4 @@
-#include "tools/adversary/raft_judge.hpp"
+#include "tools/adversary/raft_checker.hpp"
 
 #include "core/base/joined.hpp"
 #include "tools/adversary/log_disk.hpp"
@@ -97,8 +97,8 @@ const raft::Entry* own_entry(const raft::Replica& replica, std::span<const raft:
 
 }  // namespace
 
-RaftJudge::RaftJudge(Stage& stage, std::uint32_t group, const raft::Stored& first, Servers founders,
-                     std::vector<LogDisk*> disks)
+RaftChecker::RaftChecker(Stage& stage, std::uint32_t group, const raft::Stored& first,
+                         Servers founders, std::vector<LogDisk*> disks)
     : stage_(stage),
       group_(group),
       founders_(founders),
@@ -114,15 +114,15 @@ RaftJudge::RaftJudge(Stage& stage, std::uint32_t group, const raft::Stored& firs
     }
 }
 
-const RaftJudge::Made* RaftJudge::find(LogIndex index, Term term) const {
+const RaftChecker::Made* RaftChecker::find(LogIndex index, Term term) const {
     const auto found = reigns_.find(term.value);
     if (found == reigns_.end() || index.value >= found->second.log.size()) return nullptr;
     const Made* made = found->second.log[index.value];
     return made->entry.term == term ? made : nullptr;
 }
 
-const RaftJudge::Made& RaftJudge::entry_of(NodeId id, const raft::Replica& replica,
-                                           LogIndex index) {
+const RaftChecker::Made& RaftChecker::entry_of(NodeId id, const raft::Replica& replica,
+                                               LogIndex index) {
     const Term term = replica.log().term_at(index);
     const Made* made = find(index, term);
     LOCKSTEP_PROMISE(stage_, kinds::entry_of_no_leader, made != nullptr,
@@ -131,22 +131,22 @@ const RaftJudge::Made& RaftJudge::entry_of(NodeId id, const raft::Replica& repli
     return *made;
 }
 
-bool RaftJudge::contains(const raft::wal::Promises& log, LogIndex index, Term term) const {
+bool RaftChecker::contains(const raft::wal::Promises& log, LogIndex index, Term term) const {
     return index <= log.last_index && find(log.last_index, log.last_term) != nullptr &&
            reigns_.at(log.last_term.value).log[index.value]->entry.term == term;
 }
 
-bool RaftJudge::keeps(NodeId id, LogIndex index, Term term) {
+bool RaftChecker::keeps(NodeId id, LogIndex index, Term term) {
     return std::ranges::all_of(disks_.at(id.value - 1)->at_worst(),
                                [&](const auto& left) { return contains(left, index, term); });
 }
 
-bool RaftJudge::is_confirmed(NodeId leader, std::uint64_t step) const {
+bool RaftChecker::is_confirmed(NodeId leader, std::uint64_t step) const {
     const auto found = reigns_.find(seen_.at(leader.value).led.value);
     return found != reigns_.end() && found->second.confirmed > step;
 }
 
-void RaftJudge::on_opened(NodeId id, const raft::Stored& stored) {
+void RaftChecker::on_opened(NodeId id, const raft::Stored& stored) {
     const bool empty = stored.entries.empty();
     if (stage_.now.time > sim::SimTime()) {
         const LogIndex base = stored.snapshot.index;
@@ -169,7 +169,7 @@ void RaftJudge::on_opened(NodeId id, const raft::Stored& stored) {
     seen(id).voters = 0;
 }
 
-void RaftJudge::on_event(NodeId id, const events::Event& event) {
+void RaftChecker::on_event(NodeId id, const events::Event& event) {
     const auto* installed = std::get_if<events::SnapshotInstalled>(&event);
     if (installed == nullptr && !std::holds_alternative<events::Truncated>(event)) return;
     seen(id).log_replaced = stage_.now;
@@ -177,8 +177,8 @@ void RaftJudge::on_event(NodeId id, const events::Event& event) {
     if (installed != nullptr) seen(id).loaded = {stage_.now, installed->index};
 }
 
-void RaftJudge::on_delivery(NodeId from, NodeId to, const raft::Replica& receiver,
-                            const raft::Message& message, std::uint64_t sent) {
+void RaftChecker::on_delivery(NodeId from, NodeId to, const raft::Replica& receiver,
+                              const raft::Message& message, std::uint64_t sent) {
     if (const auto* request = std::get_if<raft::VoteRequest>(&message)) {
         std::pair own(receiver.log().last_term(), receiver.last_index());
         for (const raft::wal::Promises& left : disks_.at(to.value - 1)->at_worst())
@@ -198,8 +198,8 @@ void RaftJudge::on_delivery(NodeId from, NodeId to, const raft::Replica& receive
         then.heard.at(from.value) = std::max(then.heard.at(from.value), sent);
 }
 
-void RaftJudge::on_step(NodeId id, const raft::Replica& replica,
-                        std::span<const raft::Persist> writes) {
+void RaftChecker::on_step(NodeId id, const raft::Replica& replica,
+                          std::span<const raft::Persist> writes) {
     Seen& own = seen(id);
     if (replica.leads() && own.led != replica.term()) on_elected(id, replica);
     const std::size_t known = made_.size();
@@ -230,7 +230,7 @@ void RaftJudge::on_step(NodeId id, const raft::Replica& replica,
     stage_.add_to_digest(id.value, own.term.value, own.commit.value, replica.last_index().value);
 }
 
-void RaftJudge::on_elected(NodeId id, const raft::Replica& replica) {
+void RaftChecker::on_elected(NodeId id, const raft::Replica& replica) {
     const Term term = replica.term();
     stage_.tell(NoteKind::Elected, id, "leads term {}{}", cite(term), stage_.in_shard(group_));
     Reign& begun = reign(term);
@@ -273,8 +273,8 @@ void RaftJudge::on_elected(NodeId id, const raft::Replica& replica) {
         servers_text(commit.keepers), needed);
 }
 
-void RaftJudge::learn_entries(NodeId id, const raft::Replica& replica,
-                              std::span<const raft::Persist> writes) {
+void RaftChecker::learn_entries(NodeId id, const raft::Replica& replica,
+                                std::span<const raft::Persist> writes) {
     const Term term = seen(id).led;
     ByIndex<const Made*>& log = reign(term).log;
     if (replica.leads())
@@ -301,7 +301,7 @@ void RaftJudge::learn_entries(NodeId id, const raft::Replica& replica,
 }
 
 /// From this index on, the log must be the one that the leader of its last entry had.
-void RaftJudge::check_log(NodeId id, const raft::Stored& stored, LogIndex from) {
+void RaftChecker::check_log(NodeId id, const raft::Stored& stored, LogIndex from) {
     const raft::Entry base{stored.snapshot.index, stored.snapshot.term, {}};
     const raft::Entry& last = stored.entries.empty() ? base : stored.entries.back();
     const ByIndex<const Made*>& log = reign(last.term).log;
@@ -323,7 +323,7 @@ void RaftJudge::check_log(NodeId id, const raft::Stored& stored, LogIndex from) 
 }
 
 /// Otherwise two sets of voters could be in force whose majorities do not overlap.
-void RaftJudge::check_change(NodeId id, const Made& before, const Made& change) {
+void RaftChecker::check_change(NodeId id, const Made& before, const Made& change) {
     if (before.voters == change.voters) return;
     const bool settled = before.voters_since.value <= committed() &&
                          committed_.back().made->entry.term >= change.entry.term;
@@ -334,7 +334,7 @@ void RaftJudge::check_change(NodeId id, const Made& before, const Made& change) 
                      servers_text(change.voters));
 }
 
-void RaftJudge::on_commit(NodeId id, const raft::Replica& replica, Servers voters) {
+void RaftChecker::on_commit(NodeId id, const raft::Replica& replica, Servers voters) {
     const LogIndex index = replica.commit_index();
     const Term term = entry_of(id, replica, index).entry.term;
     const ByIndex<const Made*>& log = reign(term).log;
@@ -372,7 +372,7 @@ void RaftJudge::on_commit(NodeId id, const raft::Replica& replica, Servers voter
         committed_.push_back({log[committed_.size()], std::max(term, seen(id).term), keep, among});
 }
 
-void RaftJudge::count_answers(NodeId id, Servers voters) {
+void RaftChecker::count_answers(NodeId id, Servers voters) {
     Reign& own = reign(seen(id).led);
     own.heard.at(id.value) = stage_.now.step;
     for (const std::uint64_t step : own.heard) {
@@ -388,7 +388,7 @@ void RaftJudge::count_answers(NodeId id, Servers voters) {
     confirmed_ = std::max(confirmed_, own.confirmed);
 }
 
-void RaftJudge::on_vote(NodeId id, raft::HardState vote) {
+void RaftChecker::on_vote(NodeId id, raft::HardState vote) {
     NodeId& given = reign(vote.term).votes.at(id.value);
     LOCKSTEP_PROMISE(stage_, kinds::two_votes, !given || given == vote.vote,
                      "n{} votes for n{} and for n{} in term {}{}", id.value, given.value,
@@ -401,12 +401,12 @@ void RaftJudge::on_vote(NodeId id, raft::HardState vote) {
     check_disk(id);
 }
 
-void RaftJudge::check_disk(NodeId id) {
+void RaftChecker::check_disk(NodeId id) {
     for (const raft::wal::Promises& left : disks_.at(id.value - 1)->at_worst())
         check_kept(id, left, false);
 }
 
-Clue RaftJudge::clue_of_loss(NodeId id, const raft::wal::Promises& left, Moment promised) const {
+Clue RaftChecker::clue_of_loss(NodeId id, const raft::wal::Promises& left, Moment promised) const {
     Clue clue = disks_.at(id.value - 1)->clue_of(left);
     const std::string when =
         promised.note == stage_.now.note
@@ -420,7 +420,7 @@ Clue RaftJudge::clue_of_loss(NodeId id, const raft::wal::Promises& left, Moment 
     return clue;
 }
 
-Clue RaftJudge::clue_of_members(NodeId id) const {
+Clue RaftChecker::clue_of_members(NodeId id) const {
     const Seen& own = seen_.at(id.value);
     if (own.replaced_by == nullptr) return {};
     return {fmt::format("Its log was last replaced at {}, by {}.", time_text(own.log_replaced.time),
@@ -429,7 +429,7 @@ Clue RaftJudge::clue_of_members(NodeId id) const {
 }
 
 /// Returns no facts if the server's log in memory has the entry that it has just acknowledged.
-Clue RaftJudge::clue_of_other_entry(NodeId id) const {
+Clue RaftChecker::clue_of_other_entry(NodeId id) const {
     const Seen& own = seen_.at(id.value);
     if (own.sent_acknowledgement.step != stage_.now.step) return {};
     const auto [term, index] = own.acknowledged;
@@ -445,7 +445,7 @@ Clue RaftJudge::clue_of_other_entry(NodeId id) const {
             : "The leader has none.")};
 }
 
-void RaftJudge::check_kept(NodeId id, const raft::wal::Promises& left, bool restarted) {
+void RaftChecker::check_kept(NodeId id, const raft::wal::Promises& left, bool restarted) {
     const char* lost = restarted ? "it starts again without" : "a power loss now could take";
     disks_.at(id.value - 1)->check_accepted(left);
     const raft::HardState& vote = seen(id).vote;

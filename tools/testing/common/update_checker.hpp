@@ -26,10 +26,10 @@ struct Memory {
 
 /// Judges reads and writes by the rules Exclusion and Update. Unlike the store, it knows under
 /// which grant each request was made, also if the request has no token.
-class UpdateJudge {
+class UpdateChecker {
 public:
-    UpdateJudge(const Plan& plan, const Setting& setting, Journal& journal, Evidence& evidence,
-                Memory& memory)
+    UpdateChecker(const Plan& plan, const Setting& setting, Journal& journal, Evidence& evidence,
+                  Memory& memory)
         : plan_(plan), setting_(setting), journal_(journal), evidence_(evidence), memory_(memory) {}
 
     /// Call this once for each request, when the store has decided it. The request must stay alive.
@@ -55,10 +55,10 @@ private:
     bool replaces(const Request& write, const Request& other);
     void add_worker(std::uint32_t& workers, const Request& request, std::uint64_t role);
     void judge_refusal(const Request& write, History& history);
-    void judge_holder(const Request& request, History& history);
-    void judge_under(const Hold& hold, const Request& write, History& history);
-    void judge_outsider(const Request& write, History& history);
-    void judge_basis(const Request& write, const History& history);
+    void check_holder(const Request& request, History& history);
+    void check_under(const Hold& hold, const Request& write, History& history);
+    void check_outsider(const Request& write, History& history);
+    void check_basis(const Request& write, const History& history);
     std::string why_lost(const Request& write, const Request& lost) const;
     std::string why_stale(const Hold& hold, const Request& write, const Request& newer) const;
     std::string why_not_refused(const Request& late, const Request& newer) const;

@@ -21,14 +21,14 @@ private:
 };
 
 /// True if an endless loop makes a call of a new kind so late that each run to there is expensive.
-bool has_late_calls(const Ground& ground);
+bool has_late_calls(const SearchState& search);
 
 /// Which states count as alike. Only tests change this.
 enum class Pruning : std::uint8_t { Sound, None, PlantedBug };
 
 /// A depth-first search of all orders and all placements of faults. Each run repeats the choices of
 /// the one before up to the last that has an alternative.
-class AllOrders final : public Script {
+class AllInterleavings final : public Script {
 public:
     struct Limits {
         std::uint32_t turns = 0;
@@ -42,7 +42,7 @@ public:
         /// Leaves an endless loop at once, even if a later round would make a call of a new kind.
         bool is_hasty = false;
     };
-    AllOrders(Ground& ground, Limits limits);
+    AllInterleavings(SearchState& search, Limits limits);
 
     /// Makes this the single run of that name. Returns false if it is no such name.
     bool repeat(std::string_view name);
@@ -75,7 +75,7 @@ private:
                            std::uint64_t excess);
     const Move* call_that_follows(const IdealWorld& world, const std::vector<Move>& moves) const;
 
-    Ground& ground_;
+    SearchState& search_;
     Limits limits_;
     Habits habits_;  ///< on which the seen states rely
     SeenStates seen_;

@@ -26,12 +26,12 @@ namespace lockstep::adversary {
 ///
 /// A replica only says what it claims: that it leads, which log it has, and what is committed. The
 /// evidence comes from the disks, and from the messages that were really sent and received.
-class RaftJudge {
+class RaftChecker {
 public:
     /// `founders` are the first members of the group, and each starts with `first` on its disk.
     /// `disks` has the disks of n1, n2 and so on.
-    RaftJudge(Stage& stage, std::uint32_t group, const raft::Stored& first, Servers founders,
-              std::vector<LogDisk*> disks);
+    RaftChecker(Stage& stage, std::uint32_t group, const raft::Stored& first, Servers founders,
+                std::vector<LogDisk*> disks);
 
     /// Call this when a replica's file has been read, before the replica exists.
     void on_opened(NodeId id, const raft::Stored& stored);
@@ -54,7 +54,8 @@ public:
     /// In its last step, the server has confirmed that it still led after the step `asked`. `deed`
     /// says how, as in "renews a lease". Unless it `has_waited`, it cannot have asked the others.
     /// It then relies on something else, and only the outcome is judged.
-    void check_confirmation(NodeId id, std::uint64_t asked, bool has_waited, std::string_view deed);
+    void check_confirmation(NodeId id, std::uint64_t requested, bool has_waited,
+                            std::string_view deed);
 
     std::uint64_t committed() const { return committed_.size() - 1; }
     const raft::Entry& committed_entry(std::uint64_t index) const {

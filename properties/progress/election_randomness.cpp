@@ -1,4 +1,4 @@
-#include "properties/progress/election_luck.hpp"
+#include "properties/progress/election_randomness.hpp"
 
 #include "properties/facts/excuses.hpp"
 
@@ -14,7 +14,7 @@ constexpr std::int64_t worst_chance_ppm = 750'000;
 
 }  // namespace
 
-void ElectionLuck::advance(sim::SimTime since, sim::SimTime now) {
+void ElectionRandomness::advance(sim::SimTime since, sim::SimTime now) {
     Vacancy& v = vacancy_;
     if (v.since != since) v = {since};
     const sim::SimTime until = std::min(now, v.spoilt_until);
@@ -22,13 +22,13 @@ void ElectionLuck::advance(sim::SimTime since, sim::SimTime now) {
     v.counted_until = now;
 }
 
-void ElectionLuck::spoil(std::int64_t chance_ppm) {
+void ElectionRandomness::spoil(std::int64_t chance_ppm) {
     vacancy_.chance = vacancy_.chance * chance_ppm / million;
     ++vacancy_.spoilt;
 }
 
 /// A server may look at its timer only once in each heartbeat.
-Duration ElectionLuck::longest_round() const {
+Duration ElectionRandomness::longest_round() const {
     const Setup& setup = context_.setup;
     return stretch(setup.election_timeout_max + setup.heartbeat, setup.drift_bound) +
            setup.vote_time * 2;
@@ -36,7 +36,7 @@ Duration ElectionLuck::longest_round() const {
 
 /// Two servers tie if the second one campaigns before it hears of the first one. If their ticks are
 /// in phase, as after a common start, all timeouts that end before the same tick are equal.
-std::int64_t ElectionLuck::chance_of_tie(std::int64_t servers) const {
+std::int64_t ElectionRandomness::chance_of_tie(std::int64_t servers) const {
     const Setup& setup = context_.setup;
     // Many libraries take only the shortest timeout, and draw up to twice as much.
     const Duration spread = std::min(setup.timeout_spread(), setup.election_timeout_min);
@@ -45,7 +45,7 @@ std::int64_t ElectionLuck::chance_of_tie(std::int64_t servers) const {
     return std::min(worst_chance_ppm, window.ns / (spread.ns / million + 1) + 1);
 }
 
-void ElectionLuck::campaigns(const Stamp& stamp, sim::SimTime since, Term term) {
+void ElectionRandomness::campaigns(const Stamp& stamp, sim::SimTime since, Term term) {
     if (since == sim::SimTime::never() || !context_.majority.has(stamp.process)) return;
     advance(since, stamp.at);
     const Setup& setup = context_.setup;
@@ -85,19 +85,19 @@ void ElectionLuck::campaigns(const Stamp& stamp, sim::SimTime since, Term term) 
     v.spoilt_until = later(stamp.at, longest_round());
 }
 
-Duration ElectionLuck::forgiven(sim::SimTime since, sim::SimTime now) {
+Duration ElectionRandomness::forgiven(sim::SimTime since, sim::SimTime now) {
     advance(since, now);
     return implausible_rounds() > 0 ? Duration() : vacancy_.forgiven;
 }
 
-void ElectionLuck::vacancy_ends(sim::SimTime since, sim::SimTime now, bool elected) {
+void ElectionRandomness::vacancy_ends(sim::SimTime since, sim::SimTime now, bool elected) {
     // The same vacancy may have seemed to end before.
     if (!spells_.empty() && spells_.back().from == since) spells_.pop_back();
     if (forgiven(since, now) >= context_.setup.live1_bound() / 2)
         spells_.push_back({since, now, elected});
 }
 
-std::vector<Excuse> ElectionLuck::excuses() const {
+std::vector<Excuse> ElectionRandomness::excuses() const {
     const Setup& setup = context_.setup;
     const Duration aftermath = setup.live1_bound() + stretch(setup.ttl, setup.drift_bound) +
                                setup.lock_delay + setup.recovery + setup.slack;

@@ -1,8 +1,8 @@
-#include "tools/adversary/grant_judge.hpp"
+#include "tools/adversary/grant_checker.hpp"
 
 #include "core/base/in_seconds.hpp"
 #include "core/base/joined.hpp"
-#include "properties/audit/objection.hpp"
+#include "properties/audit/audit_violation.hpp"
 #include "tools/adversary/call_model.hpp"
 #include "tools/adversary/mixed_options.hpp"
 #include "tools/adversary/queue_order.hpp"
@@ -77,7 +77,7 @@ std::string promise_text(const Promised& promised) {
 
 }  // namespace
 
-GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, bool modelled)
+GrantChecker::GrantChecker(Stage& stage, std::uint32_t group, ConsentTo consent, bool modelled)
     : stage_(stage),
       group_(group),
       consent_(std::move(consent)),
@@ -90,7 +90,7 @@ GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, boo
     if (modelled) audit_.emplace(table_.applied());
 }
 
-void GrantJudge::follow(const RaftJudge& log, NodeId server, const lock::Table& table) {
+void GrantChecker::follow(const RaftChecker& log, NodeId server, const lock::Table& table) {
     while (hashes_.size() <= log.committed()) follow_entry(log.committed_entry(hashes_.size()));
     const std::uint64_t applied = table.applied().value;
     LOCKSTEP_PROMISE_WITH(stage_, kinds::states_differ,
@@ -100,8 +100,8 @@ void GrantJudge::follow(const RaftJudge& log, NodeId server, const lock::Table& 
                           applied, stage_.in_shard(group_), server.value);
 }
 
-Clue GrantJudge::clue_of_state(const RaftJudge& log, NodeId server,
-                               const lock::Table& table) const {
+Clue GrantChecker::clue_of_state(const RaftChecker& log, NodeId server,
+                                 const lock::Table& table) const {
     if (table.applied().value > log.committed()) return {"That entry is not committed."};
     lock::Table right = lock::Table::after(first_index_of(stage_.settings));
     for (lock::Outcome outcome; right.applied() < table.applied();)
@@ -115,7 +115,7 @@ Clue GrantJudge::clue_of_state(const RaftJudge& log, NodeId server,
             loaded->first};
 }
 
-Clue GrantJudge::clue_of_predecessor(const Grant& grant) const {
+Clue GrantChecker::clue_of_predecessor(const Grant& grant) const {
     const std::vector<Grant>& all = grants_[grant.lock];
     const auto own = std::ranges::find(all, grant.token, &Grant::token);
     if (own == all.begin()) return {};
@@ -126,7 +126,7 @@ Clue GrantJudge::clue_of_predecessor(const Grant& grant) const {
                                                                 : "has ended")};
 }
 
-Clue GrantJudge::clue_of_leftover() const {
+Clue GrantChecker::clue_of_leftover() const {
     for (const auto& [id, lease] : leases_)
         if (!lease.ended)
             return {fmt::format("The log has session {} since {}, with a lease of {}. {}", cite(id),
@@ -143,7 +143,7 @@ Clue GrantJudge::clue_of_leftover() const {
     return {"All sessions have ended."};
 }
 
-void GrantJudge::follow_entry(const raft::Entry& entry) {
+void GrantChecker::follow_entry(const raft::Entry& entry) {
     if (stage_.tells())
         if (const std::string text = entry_text(entry, call_of_key); !text.empty())
             stage_.tell({}, "the log applies entry {}{}: {}", cite(entry.index),
@@ -170,7 +170,7 @@ void GrantJudge::follow_entry(const raft::Entry& entry) {
     hashes_.push_back(table_.state_hash());
 }
 
-void GrantJudge::apply(const raft::Entry& entry) {
+void GrantChecker::apply(const raft::Entry& entry) {
     if (!apply_to(table_, entry, outcome_))
         throw Broken(kinds::entry_unreadable,
                      fmt::format("the committed entry {} is no command", cite(entry.index)));
@@ -180,14 +180,14 @@ void GrantJudge::apply(const raft::Entry& entry) {
     stage_.page.checked(properties::PropertyId::Audit1);
     try {
         auditor.applied(entry, hashes_.back(), table_.state_hash());
-    } catch (const audit::Objection& objection) {
-        cite(objection.about());
-        throw Broken(objection.kind(), objection.what());
+    } catch (const audit::AuditViolation& violation) {
+        cite(violation.about());
+        throw Broken(violation.kind(), violation.what());
     }
 }
 
 /// The model would notice a queue out of order, too, but only later, and could name no waiter.
-void GrantJudge::follow_queues() {
+void GrantChecker::follow_queues() {
     const auto name_of = [this](SessionId session) {
         const Lease* lease = find(session);
         return fmt::format("{} (session {})",
@@ -213,7 +213,7 @@ void GrantJudge::follow_queues() {
     }
 }
 
-void GrantJudge::follow_sessions() {
+void GrantChecker::follow_sessions() {
     for (const events::Event& event : outcome_.events) {
         if (const auto* opened = std::get_if<events::SessionOpened>(&event)) {
             Lease& lease = leases_[opened->session] = {opened->client, opened->ttl, stage_.now};
@@ -232,7 +232,7 @@ void GrantJudge::follow_sessions() {
     }
 }
 
-void GrantJudge::follow_lock(std::size_t lock) {
+void GrantChecker::follow_lock(std::size_t lock) {
     const LockId id = table_.number_of(std::string_view(stage_.settings.locks[lock]));
     const FencingToken token = table_.token_of(id);
     const SessionId holder = table_.holder(id);
@@ -273,7 +273,7 @@ void GrantJudge::follow_lock(std::size_t lock) {
     all.push_back(std::move(grant));
 }
 
-void GrantJudge::check_new(const Grant& grant) {
+void GrantChecker::check_new(const Grant& grant) {
     const std::vector<Grant>& earlier = grants_[grant.lock];
     if (earlier.empty()) return;
     const Grant& last = earlier.back();
@@ -293,7 +293,7 @@ void GrantJudge::check_new(const Grant& grant) {
 }
 
 /// Either may come first: the end of the grant, or the answer that names it.
-void GrantJudge::check_end(const Grant& grant) {
+void GrantChecker::check_end(const Grant& grant) {
     if (!grant.ended) return;
     if (grant.hold_ended) {
         const Duration limit = std::max(stage_.settings.hold_max, leases_[grant.session].hold_max);
@@ -320,7 +320,7 @@ void GrantJudge::check_end(const Grant& grant) {
         span_in_seconds(grant.promised - grant.ended->time));
 }
 
-void GrantJudge::check_end(SessionId id, const Lease& lease) {
+void GrantChecker::check_end(SessionId id, const Lease& lease) {
     if (!lease.expired || !lease.ended) return;
     LOCKSTEP_PROMISE_WITH(stage_, kinds::expired_early, lease.ended->time >= lease.promised,
                           Clue({promise_text(lease)}),
@@ -329,7 +329,7 @@ void GrantJudge::check_end(SessionId id, const Lease& lease) {
                           span_in_seconds(lease.promised - lease.ended->time));
 }
 
-Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim::SimTime until) {
+Grant& GrantChecker::name(NodeId caller, std::size_t lock, FencingToken token, sim::SimTime until) {
     std::vector<Grant>& all = grants_.at(lock);
     const auto grant = std::ranges::find(all, token, &Grant::token);
     LOCKSTEP_PROMISE(stage_, kinds::grant_never_applied, grant != all.end(),
@@ -343,7 +343,7 @@ Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim
     return *grant;
 }
 
-Lease& GrantJudge::promise(NodeId caller, SessionId session, sim::SimTime until) {
+Lease& GrantChecker::promise(NodeId caller, SessionId session, sim::SimTime until) {
     const auto lease = leases_.find(session);
     LOCKSTEP_PROMISE(stage_, kinds::session_not_committed, lease != leases_.end(),
                      "{} is told of a session {}{}, which the committed log lacks",
@@ -355,25 +355,25 @@ Lease& GrantJudge::promise(NodeId caller, SessionId session, sim::SimTime until)
     return lease->second;
 }
 
-const Grant* GrantJudge::find(std::size_t lock, FencingToken token) const {
+const Grant* GrantChecker::find(std::size_t lock, FencingToken token) const {
     const std::vector<Grant>& all = grants_.at(lock);
     const auto grant = std::ranges::find(all, token, &Grant::token);
     return grant == all.end() ? nullptr : &*grant;
 }
 
-const Lease* GrantJudge::find(SessionId session) const {
+const Lease* GrantChecker::find(SessionId session) const {
     const auto lease = leases_.find(session);
     return lease == leases_.end() ? nullptr : &lease->second;
 }
 
-Duration GrantJudge::longest_lease_since(std::uint64_t step) const {
+Duration GrantChecker::longest_lease_since(std::uint64_t step) const {
     Duration longest;
     for (const auto& [id, lease] : leases_)
         if (lease.began.step < step && !lease.ended) longest = std::max(longest, lease.ttl);
     return longest;
 }
 
-std::string GrantJudge::text_of(const Grant& grant) const {
+std::string GrantChecker::text_of(const Grant& grant) const {
     cite(grant.number);
     const Lease* lease = find(grant.session);
     const std::string client = lease == nullptr ? "nobody" : stage_.name(lease->client);

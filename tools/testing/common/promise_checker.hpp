@@ -16,7 +16,7 @@
 namespace lockstep::tools::testing {
 
 /// The rule Own: the promises that the user has stated, checks, assertions and exceptions.
-class PromiseJudge final : State {
+class PromiseChecker final : State {
 public:
     struct Shared {
         std::any facts;
@@ -24,7 +24,7 @@ public:
         std::span<const std::byte> bytes;  ///< empty unless they are the whole value
     };
 
-    PromiseJudge(const Plan& plan, KeyStore& store, Journal& journal, Evidence& evidence);
+    PromiseChecker(const Plan& plan, KeyStore& store, Journal& journal, Evidence& evidence);
 
     void on_change();
     /// The code of a worker has run. It may have changed what is shared, or failed an assertion.
@@ -38,7 +38,7 @@ public:
     void on_exception(Actor worker);
     void on_mistake(Actor worker, const std::string& text);
     /// Objects, and tells of the troubles that came before.
-    void object(std::string kind, Actor actor, const std::string& text, std::string cause,
+    void report(std::string kind, Actor actor, const std::string& text, std::string cause,
                 bool is_about_end = false);
 
     Shared& share(const std::type_info& type);
@@ -63,7 +63,7 @@ private:
     std::any& service_slot(const std::type_info& type) const override;
 
     bool is_true(std::size_t promise, bool lists_keys = false);
-    void judge(std::size_t promise);
+    void check(std::size_t promise);
     void look_at_assertions(Actor actor);
     void on_assertion(Actor actor);
     std::string sight_text() const;
