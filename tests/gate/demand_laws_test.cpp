@@ -133,7 +133,7 @@ bool changes_some_run(const scenario::Scenario& scenario, std::size_t fault) {
     return false;
 }
 
-TEST_CASE("demand-laws: a pass could have failed") {
+TEST_CASE("passes: a pass could have failed") {
     int passes = 0;
     check_property(
         "a pass could have failed",

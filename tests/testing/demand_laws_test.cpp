@@ -54,21 +54,30 @@ std::vector<Answer> answers_to(const Slip& slip, const Drawn& drawn) {
     return answers;
 }
 
+void expect_answer(const Slip& slip, int code) {
+    check_property(
+        std::string(slip.name),
+        [&] {
+            for (const Answer& answer : answers_to(slip, {})) {
+                RC_ASSERT(answer.code == code);
+                RC_ASSERT(program::says(answer, slip.words));
+            }
+        },
+        cases_of_law(1));
+}
+
 TEST_CASE("demand-laws: commands and matchers give one answer about a worker") {
-    const auto expect = [](const Slip& slip, int code) {
-        check_property(
-            std::string(slip.name),
-            [&] {
-                for (const Answer& answer : answers_to(slip, {})) {
-                    RC_ASSERT(answer.code == code);
-                    RC_ASSERT(program::says(answer, slip.words));
-                }
-            },
-            cases_of_law(1));
-    };
-    SECTION("no slip") expect({"none", ""}, 0);
-    for (const Slip& slip : slips | std::views::take(few_or_all(1UZ, slips.size())))
-        DYNAMIC_SECTION(slip.name) expect(slip, 4);
+    SECTION("no slip") expect_answer({"none", ""}, 0);
+    for (const Slip& slip : slips | std::views::take(few_or_all(1UZ, slips_of_workers)))
+        DYNAMIC_SECTION(slip.name) expect_answer(slip, 4);
+}
+
+TEST_CASE(
+    "vain-checks: commands and matchers give one answer about a check or fault that tests "
+    "nothing") {
+    for (const Slip& slip : slips | std::views::drop(slips_of_workers) |
+                                std::views::take(few_or_all(1UZ, slips.size())))
+        DYNAMIC_SECTION(slip.name) expect_answer(slip, 4);
 }
 
 TEST_CASE("demand-laws: a claim that workers read protects a call, also before a status") {

@@ -28,6 +28,8 @@ inline constexpr std::array slips{Slip{"drops-lock", "no worker held a lock whil
                                   Slip{"idle-fault", "(disk-stall) touched nothing", false},
                                   Slip{"unfired-fault", "(pause) never fired", false}};
 
+inline constexpr std::size_t slips_of_workers = 6;  ///< the first ones
+
 struct Counter {
     int count = 0;
 };
@@ -63,7 +65,12 @@ inline Test test_with(std::string_view slip, int workers, bool has_fault = true)
     Test test = Test("calm")
                     .set("lease.ttl", "1s")
                     .set("cluster.servers", "1")
-                    .set("run.faults_for", "8s")
+                    // A demand that stays open costs a thousand runs, so these keep each run short.
+                    .set("raft.heartbeat", "30ms")
+                    .set("raft.election_timeout_min", "100ms")
+                    .set("raft.election_timeout_max", "150ms")
+                    .set("network.connection_timeout", "500ms")
+                    .set("run.faults_for", "6s")
                     .workers(workers, [slip](Worker& me) { send_mail(me, slip); });
     if (has_fault)
         test = test.fault("kind=pause aim=trigger when.point=before-write when.nth=5 for=3s");
