@@ -159,18 +159,24 @@ void WorkMeter::report(Exercise& exercise) const {
     exercise.idle_from = longest_from_;
 }
 
-void ContentionMeter::on(const world::Stamp& stamp, const events::Event& event) {
-    if (contended_ || stamp.process.value > settings_.servers.size() + settings_.clients.size())
-        return;
-    if (const auto* call = std::get_if<events::AcquireCalled>(&event)) {
-        const sim::ProcessId* other = wanted_by_.find(call->lock);
-        contended_ = other != nullptr && (*other != stamp.process || settings_.sessions > 1);
-        wanted_by_[call->lock] = stamp.process;
-    } else if (const auto* answer = std::get_if<events::AcquireReturned>(&event)) {
-        if (answer->outcome != events::AcquireOutcome::Granted) wanted_by_.erase(answer->lock);
-    } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
-        wanted_by_.erase(release->lock);
-    }
+void ContentionMeter::on_wait(const properties::Stamp& /*stamp*/, const RunState::Wait& wait) {
+    if (contended_ || !is_worker(wait.client)) return;
+    const sim::ProcessId other = std::exchange(wanted_by_[wait.call.lock], wait.client);
+    contended_ = other && (other != wait.client || settings_.sessions > 1);
+}
+
+void ContentionMeter::on_wait_end(const properties::Stamp& /*stamp*/, const RunState::Wait& wait,
+                                  std::optional<events::AcquireOutcome> outcome) {
+    if (!contended_ && is_worker(wait.client) && outcome &&
+        outcome != events::AcquireOutcome::Granted)
+        wanted_by_.erase(wait.call.lock);
+}
+
+void ContentionMeter::on_hold_end(const properties::Stamp& /*stamp*/, const RunState::Hold& hold,
+                                  RunState::Side side) {
+    if (!contended_ && is_worker(hold.client) && side == RunState::Side::Client &&
+        hold.at_client.reason == RunState::Reason::Released)
+        wanted_by_.erase(hold.lock);
 }
 
 void ContentionMeter::report(Exercise& exercise) const {
@@ -198,6 +204,7 @@ ExerciseMeter::ExerciseMeter(const scenario::Resolved& settings, bool random_fau
 
 void ExerciseMeter::listen_to(RunState& state) {
     state.add(work_);
+    state.add(contention_);
     if (strength_) state.add(*strength_);
 }
 
@@ -232,7 +239,6 @@ bool ExerciseMeter::ignores_kind(std::size_t kind) const {
 void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
     work_.on(stamp, event);
     stalls_.on(in_group(stamp), event);
-    contention_.on(stamp, event);
     if (strength_) strength_->on(stamp, event);
     if (next_ != nullptr) next_->on_event(stamp, event);
 }

@@ -49,17 +49,27 @@ private:
 };
 
 /// Finds out whether the workload needed a lock at all.
-class ContentionMeter {
+class ContentionMeter final : public RunState::Listener {
 public:
     explicit ContentionMeter(const scenario::Resolved& settings) : settings_(settings) {}
 
-    void on(const world::Stamp& stamp, const events::Event& event);
     void report(Exercise& exercise) const;
     bool contended() const { return contended_; }
 
 private:
+    void on_wait(const properties::Stamp& stamp, const RunState::Wait& wait) override;
+    void on_wait_end(const properties::Stamp& stamp, const RunState::Wait& wait,
+                     std::optional<events::AcquireOutcome> outcome) override;
+    void on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
+                     RunState::Side side) override;
+    bool is_worker(sim::ProcessId client) const {
+        return client.value <= settings_.servers.size() + settings_.clients.size();
+    }
+
     const scenario::Resolved& settings_;
-    FlatMap<LockId, sim::ProcessId> wanted_by_;  ///< the only client that waits for it or holds it
+    /// The last worker that asked for the lock, unless it has given up or released the lock. A
+    /// worker that has crashed or lost the lock stays here, because its successor is a rival.
+    FlatMap<LockId, sim::ProcessId> wanted_by_;
     bool contended_ = false;
 };
 

@@ -180,6 +180,13 @@ void Marks::on_hold_end(const properties::Stamp& stamp, const RunState::Hold& ho
         hold.at_client.reason == RunState::Reason::Crash &&
         std::exchange(last_crash_, stamp.ordinal) != stamp.ordinal)
         hit(Mark::HolderCrashed);
+    if (side != RunState::Side::Service || !hold.granted) return;
+    const bool has_expired = hold.at_service.reason == RunState::Reason::Lost;
+    end_risk(stamp.at, hold, !has_expired && hold.at_service.reason != RunState::Reason::Unwanted);
+    if (!has_expired) return;
+    vacancies_[hold.lock].follows_expiry = true;
+    if (expired_.size() == expired_kept) expired_.erase(expired_.begin());
+    expired_.push_back(hold.token);
 }
 
 void Marks::on_event(const world::Stamp& stamp, const events::Event& event) {
@@ -218,20 +225,15 @@ void Marks::on(const world::Stamp&, const events::WriteRejected& e) {
     hit(e.token < e.held_token ? Mark::StaleWriteRefused : Mark::RowConflict);
 }
 
-void Marks::on(const world::Stamp&, const events::ReadRejected&) {
-    hit(Mark::StaleReadRefused);
-}
-
-void Marks::on(const world::Stamp& stamp, const events::Granted& e) {
+void Marks::on(const world::Stamp&, const events::Granted& e) {
     granted_in_group();
-    Holding& lock = locks_[e.lock];
-    if (lock.expired) hit(Mark::GrantedAfterExpiry);
-    if (std::erase(waiters_, Waiter{e.lock, e.session, e.seq}) > 0) {
-        hit(Mark::WaiterGranted);
-        if (lock.delay_ended) hit(Mark::GrantedAfterDelay);
-    }
-    lock = {e.session,     e.token,    group_of(stamp).highest_term, false, LogIndex(),
-            stamp.process, stamp.group};
+    const bool has_waited = std::erase(waiters_, Waiter{e.lock, e.session, e.seq}) > 0;
+    if (has_waited) hit(Mark::WaiterGranted);
+    const Vacancy* vacancy = vacancies_.find(e.lock);
+    if (vacancy == nullptr) return;
+    if (vacancy->follows_expiry) hit(Mark::GrantedAfterExpiry);
+    if (vacancy->follows_delay && has_waited) hit(Mark::GrantedAfterDelay);
+    vacancies_.erase(e.lock);
 }
 
 void Marks::on(const world::Stamp&, const events::Queued& e) {
@@ -240,20 +242,20 @@ void Marks::on(const world::Stamp&, const events::Queued& e) {
     waiters_.push_back({e.lock, e.session, e.seq});
 }
 
-/// The service has done something with the session's grants, so it still has them. The report of an
-/// expiry shows nothing: a server that has forgotten a holder reports the same.
-void Marks::show_survival(const world::Stamp& stamp, SessionId session, LockId lock) {
-    if (!any_at_risk_) return;
-    for (auto& [id, held] : locks_) {
-        if (held.at_risk_since >= stamp.at || held.session != session || !held.is_held() ||
-            held.group != stamp.group || (lock && lock != id))
-            continue;
-        held.at_risk_since = sim::SimTime::never();
-        hit(Mark::GrantAtRisk);
-    }
-    any_at_risk_ = std::ranges::any_of(locks_, [](const auto& one) {
-        return one.second.is_held() && one.second.at_risk_since != sim::SimTime::never();
-    });
+/// A grant has survived if the service does something with it. The report of an expiry shows
+/// nothing: a server that has forgotten a holder reports the same.
+void Marks::end_risk(sim::SimTime now, const RunState::Hold& hold, bool has_survived) {
+    const AtRisk* risk = at_risk_.find(hold.lock);
+    if (risk == nullptr || risk->token != hold.token || (hold.is_granted() && risk->since >= now))
+        return;
+    if (has_survived && risk->since < now) hit(Mark::GrantAtRisk);
+    at_risk_.erase(hold.lock);
+}
+
+void Marks::show_survival(const world::Stamp& stamp, SessionId session) {
+    if (at_risk_.empty()) return;
+    for (const RunState::Hold* hold : state().holds_of(session, stamp.group))
+        end_risk(stamp.at, *hold, true);
 }
 
 void Marks::on(const world::Stamp& stamp, const events::RenewalAnswered& e) {
@@ -264,25 +266,14 @@ void Marks::on(const world::Stamp& stamp, const events::ExpiryProposed& e) {
     if (e.term >= group_of(stamp).highest_term) show_survival(stamp, e.session);
 }
 
-void Marks::on(const world::Stamp& stamp, const events::Released& e) {
-    show_survival(stamp, e.session, e.lock);
-    if (locks_[e.lock].token == e.token) locks_.erase(e.lock);
-}
-
 void Marks::on(const world::Stamp&, const events::Cancelled& e) {
     std::erase(waiters_, Waiter{e.lock, e.session, e.seq});
     if (e.effect == events::CancelEffect::LeftQueue) hit(Mark::WaiterLeft);
     if (e.effect == events::CancelEffect::ReleasedGrant) hit(Mark::CancelCrossedGrant);
     if (e.effect == events::CancelEffect::Tombstone) hit(Mark::CancelOvertook);
-    Holding& lock = locks_[e.lock];
-    if (e.effect == events::CancelEffect::ReleasedGrant && lock.session == e.session)
-        lock.session = SessionId();
 }
 
 void Marks::on(const world::Stamp& stamp, const events::SessionEnded& e) {
-    if (e.reason == events::EndReason::Closed) show_survival(stamp, e.session);
-    for (auto& [id, lock] : locks_)
-        if (lock.session == e.session && lock.group == stamp.group) lock.granted_by = {};
     const bool expired = e.reason == events::EndReason::Expired;
     if (expired) {
         hit(Mark::SessionExpired);
@@ -291,13 +282,6 @@ void Marks::on(const world::Stamp& stamp, const events::SessionEnded& e) {
     }
     waiters_leave(e.session);
     if (inherited_.erase(e.session) && expired) hit(Mark::ExpiredFromCheckpoint);
-    if (!expired) return;
-    for (auto& [id, lock] : locks_) {
-        if (lock.session != e.session || lock.expired) continue;
-        lock.expired = true;
-        if (expired_.size() == expired_kept) expired_.erase(expired_.begin());
-        expired_.push_back(lock.token);
-    }
 }
 
 void Marks::on(const world::Stamp&, const events::AcquireReturned& e) {
@@ -316,19 +300,8 @@ void Marks::waiters_leave(SessionId session) {
     std::erase_if(waiters_, [&](const Waiter& w) { return w.session == session; });
 }
 
-void Marks::on(const world::Stamp& stamp, const events::HoldEnded& e) {
-    show_survival(stamp, e.session, e.lock);
-    hit(Mark::HoldEnded);
-    Holding& lock = locks_[e.lock];
-    if (lock.token == e.token) lock.session = SessionId();
-}
-
-void Marks::on(const world::Stamp&, const events::DelayStarted&) {
-    hit(Mark::LockDelayed);
-}
-
 void Marks::on(const world::Stamp&, const events::DelayEnded& e) {
-    locks_[e.lock].delay_ended = e.index;
+    vacancies_[e.lock].follows_delay = true;
 }
 
 void Marks::on(const world::Stamp&, const events::LeaseInherited& e) {
@@ -354,7 +327,7 @@ void Marks::on(const world::Stamp&, const events::Answered& e) {
     if (e.status == events::AnswerStatus::Queued) return;
     const std::pair request(e.session, e.seq);
     RequestSeq& highest = highest_answered_[e.session.value % highest_answered_.size()];
-    if (e.seq && e.seq <= highest && std::ranges::find(answered_, request) != answered_.end())
+    if (e.seq && e.seq <= highest && std::ranges::contains(answered_, request))
         hit(Mark::AnswerRepeated);
     else
         answered_[answers_++ % answered_kept] = request;
@@ -371,14 +344,9 @@ void Marks::on(const world::Stamp&, const events::CallAccepted& e) {
 
 void Marks::on(const world::Stamp& stamp, const events::GrantTold& e) {
     if (stamp.process == probe_) hit(Mark::LockProbed);
-    const Holding* lock = locks_.find(e.lock);
-    if (lock != nullptr && lock->token == e.token &&
-        lock->granted_in < group_of(stamp).highest_term)
+    const RunState::Hold* hold = state().find(e.lock, e.session, e.token);
+    if (hold != nullptr && hold->granted && hold->granted->ordinal < group_of(*hold).elected_at)
         hit(Mark::GrantToldByNextLeader);
-}
-
-void Marks::on(const world::Stamp&, const events::LossTold&) {
-    hit(Mark::ToldOfLoss);
 }
 
 void Marks::on(const world::Stamp& stamp, const events::ReleaseCalled& e) {
@@ -424,8 +392,8 @@ void Marks::on(const world::Stamp& stamp, const events::DeadlineMoved& e) {
 
 void Marks::on(const world::Stamp& stamp, const events::WriteSent& e) {
     const auto& released = clients_[stamp.process].released;
-    if (std::ranges::find(released, e.token) != released.end()) hit(Mark::WriteAfterRelease);
-    if (std::ranges::find(expired_, e.token) != expired_.end()) hit(Mark::WriteAfterExpiry);
+    if (std::ranges::contains(released, e.token)) hit(Mark::WriteAfterRelease);
+    if (std::ranges::contains(expired_, e.token)) hit(Mark::WriteAfterExpiry);
 }
 
 void Marks::on(const world::Stamp& stamp, const events::BecameLeader& e) {
@@ -434,12 +402,11 @@ void Marks::on(const world::Stamp& stamp, const events::BecameLeader& e) {
     Group& group = group_of(stamp);
     if (group.highest_term && e.term > group.highest_term) hit(Mark::LeaderChanged);
     if (!group.leaders.empty()) hit(Mark::TwoLeaders);
-    for (auto& [id, lock] : locks_) {
-        if (!lock.is_held() || lock.group != stamp.group || lock.granted_by == stamp.process)
-            continue;
-        lock.at_risk_since = stamp.at;
-        any_at_risk_ = true;
-    }
+    for (const auto& [key, hold] : state().holds())
+        if (hold.granted && !hold.at_service && hold.group == stamp.group &&
+            hold.granted->process != stamp.process)
+            at_risk_[hold.lock] = {hold.token, stamp.at};
+    if (e.term > group.highest_term) group.elected_at = stamp.ordinal;
     group.highest_term = std::max(group.highest_term, e.term);
     group.leaders[stamp.process] = e.term;
 }
@@ -464,12 +431,6 @@ void Marks::on(const world::Stamp& stamp, const events::Truncated& e) {
     hit(Mark::LogTruncated);
     log_end(stamp) = e.from.prev();
 }
-void Marks::on(const world::Stamp&, const events::TornTailCut&) {
-    hit(Mark::TornTailCut);
-}
-void Marks::on(const world::Stamp&, const events::Compacted&) {
-    hit(Mark::LogCompacted);
-}
 void Marks::on(const world::Stamp& stamp, const events::SnapshotInstalled& e) {
     hit(Mark::SnapshotInstalled);
     group_of(stamp).replicas[stamp.process].installed = stamp.ordinal;
@@ -481,11 +442,9 @@ void Marks::on(const world::Stamp& stamp, const sim::ProcessStarted& e) {
     ++servers_up_;
     down_.value &= ~events::only(stamp.process).value;
     if (e.life > 1) hit(Mark::ServerRestarted);
-    for (auto& [id, lock] : locks_) {
-        if (!lock.is_held() || lock.granted_by != stamp.process) continue;
-        lock.at_risk_since = stamp.at;
-        any_at_risk_ = true;
-    }
+    for (const auto& [key, hold] : state().holds())
+        if (hold.granted && !hold.at_service && hold.granted->process == stamp.process)
+            at_risk_[hold.lock] = {hold.token, stamp.at};
 }
 
 void Marks::on(const world::Stamp& stamp, const sim::ProcessStopped& e) {
@@ -512,10 +471,6 @@ void Marks::on(const world::Stamp& stamp, const sim::DeadlinePassed& e) {
         break;
     }
     session_gone(stamp.process, SessionId(e.key));
-}
-
-void Marks::on(const world::Stamp&, const sim::LinkWasReset&) {
-    hit(Mark::ConnectionReset);
 }
 
 void Marks::on(const world::Stamp&, const sim::AssumptionBroken& e) {

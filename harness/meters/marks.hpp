@@ -152,19 +152,15 @@ private:
         FencingToken highest;
         std::uint64_t version = 0;
     };
-    struct Holding {
-        SessionId session;
+    /// A grant whose server has restarted, or has been replaced as the leader.
+    struct AtRisk {
         FencingToken token;
-        Term granted_in;       ///< the highest term with a leader at the time of the grant
-        bool expired = false;  ///< the session expired while it held the lock
-        LogIndex delay_ended;
-        sim::ProcessId granted_by = {};  ///< zero once the session has ended
-        /// The session's Raft group. Session ids are unique only within a group.
-        std::uint32_t group = world::no_group;
-        /// When the lock's server restarted, or another one became the leader.
-        sim::SimTime at_risk_since = sim::SimTime::never();
-
-        bool is_held() const { return session && granted_by; }
+        sim::SimTime since;
+    };
+    /// What has happened to a lock since its last grant.
+    struct Vacancy {
+        bool follows_expiry = false;
+        bool follows_delay = false;
     };
     struct Waiter {
         LockId lock;
@@ -190,6 +186,7 @@ private:
         /// Leaders that have not reported that they stepped down.
         FlatMap<sim::ProcessId, Term> leaders;
         Term highest_term;
+        std::uint64_t elected_at = 0;  ///< the ordinal of the election in that term
         events::ServerSet first_voters;
         events::ServerSet voters;  ///< according to the latest leader
         bool changing = false;     ///< the operator waits for a change that has begun
@@ -199,10 +196,11 @@ private:
 
     events::ServerSet down_;  ///< servers that have crashed and not started again
 
-    Group& group_of(const world::Stamp& stamp) {
-        if (stamp.group == world::no_group) return groups_.front();
-        if (stamp.group >= groups_.size()) groups_.resize(stamp.group + 1);
-        return groups_[stamp.group];
+    Group& group_of(const auto& stamp_or_hold) {
+        const std::uint32_t group = stamp_or_hold.group;
+        if (group == world::no_group) return groups_.front();
+        if (group >= groups_.size()) groups_.resize(group + 1);
+        return groups_[group];
     }
     LogIndex& log_end(const world::Stamp& stamp) {
         return group_of(stamp).replicas[stamp.process].log_end;
@@ -213,7 +211,8 @@ private:
     /// Remember this many of a client's latest releases.
     static constexpr std::size_t released_kept = 16;
 
-    void show_survival(const world::Stamp& stamp, SessionId session, LockId lock = {});
+    void end_risk(sim::SimTime now, const RunState::Hold& hold, bool has_survived);
+    void show_survival(const world::Stamp& stamp, SessionId session);
     void waiters_leave(SessionId session);
     void session_gone(sim::ProcessId client, SessionId session);
     void hit(Mark mark) { ++counts_[static_cast<std::size_t>(mark)]; }
@@ -221,15 +220,14 @@ private:
     void on(const world::Stamp& stamp, const events::WriteAccepted& e);
     void on(const world::Stamp& stamp, const events::WriteRecovered& e);
     void on(const world::Stamp& stamp, const events::WriteRejected& e);
-    void on(const world::Stamp& stamp, const events::ReadRejected& e);
+    void on(const world::Stamp&, const events::ReadRejected&) { hit(Mark::StaleReadRefused); }
     void on(const world::Stamp& stamp, const events::Granted& e);
     void on(const world::Stamp& stamp, const events::Queued& e);
-    void on(const world::Stamp& stamp, const events::Released& e);
     void on(const world::Stamp& stamp, const events::Cancelled& e);
     void on(const world::Stamp& stamp, const events::SessionEnded& e);
     void on(const world::Stamp& stamp, const events::AcquireReturned& e);
     void on(const world::Stamp& stamp, const events::GrantTold& e);
-    void on(const world::Stamp& stamp, const events::LossTold& e);
+    void on(const world::Stamp&, const events::LossTold&) { hit(Mark::ToldOfLoss); }
     void on(const world::Stamp& stamp, const events::ReleaseCalled& e);
     void on(const world::Stamp& stamp, const events::CloseCalled& e);
     void on(const world::Stamp& stamp, const events::SessionOverTold& e);
@@ -242,11 +240,11 @@ private:
     void on(const world::Stamp& stamp, const events::Appended& e);
     void on(const world::Stamp& stamp, const events::Recovered& e);
     void on(const world::Stamp& stamp, const events::Truncated& e);
-    void on(const world::Stamp& stamp, const events::TornTailCut& e);
-    void on(const world::Stamp& stamp, const events::Compacted& e);
+    void on(const world::Stamp&, const events::TornTailCut&) { hit(Mark::TornTailCut); }
+    void on(const world::Stamp&, const events::Compacted&) { hit(Mark::LogCompacted); }
     void on(const world::Stamp& stamp, const events::SnapshotInstalled& e);
-    void on(const world::Stamp& stamp, const events::HoldEnded& e);
-    void on(const world::Stamp& stamp, const events::DelayStarted& e);
+    void on(const world::Stamp&, const events::HoldEnded&) { hit(Mark::HoldEnded); }
+    void on(const world::Stamp&, const events::DelayStarted&) { hit(Mark::LockDelayed); }
     void on(const world::Stamp& stamp, const events::DelayEnded& e);
     void on(const world::Stamp& stamp, const events::LeaseInherited& e);
     void on(const world::Stamp& stamp, const events::CheckpointCleared& e);
@@ -268,7 +266,7 @@ private:
     void on(const world::Stamp& stamp, const sim::ProcessStopped& e);
     void on(const world::Stamp& stamp, const sim::Paused& e);
     void on(const world::Stamp& stamp, const sim::DeadlinePassed& e);
-    void on(const world::Stamp& stamp, const sim::LinkWasReset& e);
+    void on(const world::Stamp&, const sim::LinkWasReset&) { hit(Mark::ConnectionReset); }
     void on(const world::Stamp& stamp, const sim::AssumptionBroken& e);
     void on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
                      RunState::Side side) override;
@@ -281,7 +279,6 @@ private:
     const Duration lease_;
     std::uint64_t last_crash_ = 0;  ///< of a holder; the ordinal of the event
     std::size_t servers_up_ = 0;
-    bool any_at_risk_ = false;  ///< some held lock may have Holding::at_risk_since
     FlatMap<SessionId, bool> inherited_;
     /// The latest answered requests, to detect repeated answers.
     static constexpr std::size_t answered_kept = 64;
@@ -293,7 +290,8 @@ private:
     std::vector<Group> groups_ = std::vector<Group>(1);
     FlatMap<sim::ProcessId, Resource> resources_;
     FlatMap<sim::ProcessId, Client> clients_;
-    FlatMap<LockId, Holding> locks_;
+    FlatMap<LockId, AtRisk> at_risk_;
+    FlatMap<LockId, Vacancy> vacancies_;
     std::vector<Waiter> waiters_;
     /// Tokens of the latest grants whose sessions expired. A late write with an older token is not
     /// detected.
