@@ -4,6 +4,7 @@
 #include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/prng.hpp"
+#include "support/text/lists.hpp"
 
 #include <algorithm>
 #include <array>
@@ -17,28 +18,71 @@ namespace lockstep::scenario {
 namespace {
 
 constexpr std::size_t move_kinds = static_cast<std::size_t>(Move::Kind::Twin) + 1;
-constexpr std::array<std::string_view, move_kinds> move_names{
-    "tick",     "elect",   "wait",    "power-loss", "kill",    "late",    "drop",
-    "cut",      "mute",    "stall",   "pause",      "heal",    "reset",   "members",
-    "transfer", "propose", "confirm", "compact",    "open",    "acquire", "renew",
-    "release",  "cancel",  "close",   "repeat",     "read",    "revoke",  "stop",
-    "watch",    "lag",     "calm",    "forget",     "slow",    "split",   "strand",
-    "echo",     "usurp",   "win",     "takeover",   "healing", "twin"};
+
+constexpr unsigned only(auto... layers) {
+    return (0U | ... | (1U << std::to_underlying(layers)));
+}
+using enum Layer;
+constexpr unsigned all_layers = only(Raft, Server, Embedded, Node, Client);
+
+struct MoveRow {
+    std::string_view name;
+    MoveGroup group;
+    unsigned drawn_in;  ///< the layers that draw it as a single move
+    bool disturbs = false;
+};
+/// In the order of Move::Kind. Real clients decide for themselves when to open, renew and repeat.
+constexpr std::array<MoveRow, move_kinds> move_rows{{
+    {"tick", MoveGroup::Cluster, all_layers, true},
+    {"elect", MoveGroup::Cluster, all_layers, true},
+    {"wait", MoveGroup::Cluster, all_layers},
+    {"power-loss", MoveGroup::Cluster, all_layers, true},
+    {"kill", MoveGroup::Cluster, all_layers, true},
+    {"late", MoveGroup::Cluster, all_layers, true},
+    {"drop", MoveGroup::Cluster, all_layers, true},
+    {"cut", MoveGroup::Cluster, all_layers, true},
+    {"mute", MoveGroup::Cluster, all_layers, true},
+    {"stall", MoveGroup::Cluster, all_layers, true},
+    {"pause", MoveGroup::Cluster, all_layers, true},
+    {"heal", MoveGroup::Cluster, all_layers},
+    {"reset", MoveGroup::Cluster, all_layers, true},
+    {"members", MoveGroup::Operation, all_layers, true},
+    {"transfer", MoveGroup::Operation, all_layers, true},
+    {"propose", MoveGroup::Other, only(Raft)},
+    {"confirm", MoveGroup::Other, only(Raft)},
+    {"compact", MoveGroup::Other, only(Raft)},
+    {"open", MoveGroup::Request, only(Server, Node)},
+    {"acquire", MoveGroup::Request, only(Server, Embedded, Node, Client)},
+    {"renew", MoveGroup::Request, only(Server, Embedded, Node)},
+    {"release", MoveGroup::Request, only(Server, Embedded, Node, Client)},
+    {"cancel", MoveGroup::Request, only(Server, Node, Client)},
+    {"close", MoveGroup::Request, only(Server, Embedded, Node, Client)},
+    {"repeat", MoveGroup::Request, only(Server, Node)},
+    {"read", MoveGroup::Other, only(Node, Client)},
+    {"revoke", MoveGroup::Other, only(Node, Client)},
+    {"stop", MoveGroup::Other, only(Node, Client), true},
+    {"watch", MoveGroup::Other, only(Node, Client)},
+    {"lag", MoveGroup::Lag, all_layers, true},
+    {"calm", MoveGroup::Calm, all_layers},
+    {"forget", MoveGroup::Other, only(Client)},
+    {"slow", MoveGroup::Other, only(Client), true},
+    {"split", MoveGroup::Coup, only(), true},
+    {"strand", MoveGroup::Coup, only(), true},
+    {"echo", MoveGroup::Coup, only(), true},
+    {"usurp", MoveGroup::Coup, only(), true},
+    {"win", MoveGroup::Coup, only(), true},
+    {"takeover", MoveGroup::WhatIf, only()},
+    {"healing", MoveGroup::WhatIf, only()},
+    {"twin", MoveGroup::WhatIf, only()},
+}};
 constexpr std::uint32_t move_variants = 100'000;
 
+const MoveRow& row_of(Move::Kind kind) {
+    return move_rows.at(std::to_underlying(kind));
+}
+
 bool is_drawn(Move::Kind kind, Layer layer) {
-    if (kind >= Move::Kind::Split) return false;  // only Plotter draws these
-    if (kind >= Move::Kind::Forget) return layer == Layer::Client;
-    if (kind < Move::Kind::Propose || kind >= Move::Kind::Lag) return true;
-    if (kind < Move::Kind::Open) return layer == Layer::Raft;
-    // The clients decide for themselves when to open, renew and repeat.
-    if (layer == Layer::Embedded &&
-        (kind == Move::Kind::Open || kind == Move::Kind::Cancel || kind == Move::Kind::Repeat))
-        return false;
-    if (layer == Layer::Client &&
-        (kind == Move::Kind::Open || kind == Move::Kind::Renew || kind == Move::Kind::Repeat))
-        return false;
-    return kind < Move::Kind::Read ? layer != Layer::Raft : layer >= Layer::Node;
+    return (row_of(kind).drawn_in & only(layer)) != 0;
 }
 
 /// Work and repairs come in every run, or nothing would be at stake. A third of the other kinds is
@@ -66,7 +110,7 @@ std::uint64_t aims_at_leader(Move::Kind kind, Layer layer) {
         return 0;
     if (kind == Propose || kind == Confirm) return 8;
     if (kind == Tick) return layer >= Layer::Node ? 6 : 8;
-    if (kind >= Open && layer == Layer::Server) return 7;
+    if (group_of(kind) == MoveGroup::Request && layer == Layer::Server) return 7;
     return kind == Compact || kind == Cut ? 4 : 1;
 }
 
@@ -216,13 +260,13 @@ std::optional<Move> parse_move(const std::string& text) {
     std::array<std::string, 5> words;
     std::istringstream in(text);
     for (std::string& word : words) in >> word;
-    const auto* const kind = std::ranges::find(move_names, words[0]);
+    const auto* const kind = std::ranges::find(move_rows, words[0], &MoveRow::name);
     const auto server = move_server(words[1]);
     const auto steps = words[2] == "all" ? Move::all : move_number(words[2]);
     const auto variant = move_number(words[3]);
-    if (kind == move_names.end() || !server || !steps || !variant || !words[4].empty())
+    if (kind == move_rows.end() || !server || !steps || !variant || !words[4].empty())
         return std::nullopt;
-    return Move{static_cast<Move::Kind>(kind - move_names.begin()), *server,
+    return Move{static_cast<Move::Kind>(kind - move_rows.begin()), *server,
                 std::min(*steps, Move::all), *variant};
 }
 
@@ -281,18 +325,19 @@ void add_what_ifs(std::uint64_t seed, std::vector<Move>& moves) {
     }
 }
 
+MoveGroup group_of(Move::Kind kind) {
+    return row_of(kind).group;
+}
+
 bool disturbs(Move::Kind kind) {
-    using enum Move::Kind;
-    if (kind == Wait || kind == Heal || kind == Calm || is_what_if(kind)) return false;
-    return kind <= Transfer || kind == Stop || kind == Lag || kind >= Slow;
+    return row_of(kind).disturbs;
 }
 
 std::string moves_text(const std::vector<Move>& moves) {
     std::string text;
     for (const Move& move : moves)
         text +=
-            fmt::format("{}{} {} {} {}", text.empty() ? "" : "; ",
-                        move_names.at(static_cast<std::size_t>(move.kind)),
+            fmt::format("{}{} {} {} {}", text.empty() ? "" : "; ", row_of(move.kind).name,
                         move.server == 0 ? "leader" : fmt::format("n{}", move.server),
                         move.steps >= Move::all ? "all" : std::to_string(move.steps), move.variant);
     return text.empty() ? "none" : text;
@@ -306,10 +351,12 @@ Result<std::vector<Move>> parse_moves(std::string_view text) {
         if (one.find_first_not_of(" \t\r\n") == std::string::npos) continue;
         const auto move = parse_move(one);
         if (!move)
-            return Error{fmt::format("move {} to be KIND SERVER STEPS VARIANT, such as \"elect n2 "
-                                     "all 0\", with a semicolon between moves. The kinds are {}",
-                                     moves.size() + 1, joined(move_names)),
-                         {}};
+            return Error{
+                fmt::format("move {} to be KIND SERVER STEPS VARIANT, such as \"elect n2 "
+                            "all 0\", with a semicolon between moves. The kinds are {}",
+                            moves.size() + 1,
+                            joined(mapped(move_rows, [](const MoveRow& row) { return row.name; }))),
+                {}};
         moves.push_back(*move);
     }
     if (moves.empty()) return Error{"\"drawn\", \"none\" or moves such as \"elect n2 all 0\"", {}};

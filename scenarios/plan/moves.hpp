@@ -76,9 +76,21 @@ struct Move {
     bool operator==(const Move&) const = default;
 };
 
+enum class MoveGroup : std::uint8_t {
+    Cluster,    ///< time, elections, faults and their ends
+    Operation,  ///< an operator changes the members or the leader
+    Request,    ///< a caller uses a session or a lock
+    Lag,
+    Calm,
+    Coup,
+    WhatIf,
+    Other,  ///< each layer plays these in its own way
+};
+MoveGroup group_of(Move::Kind kind);
+
 /// True for a move that plays a future on a copy of the run, and changes nothing in the run.
 inline bool is_what_if(Move::Kind kind) {
-    return kind >= Move::Kind::Takeover;
+    return group_of(kind) == MoveGroup::WhatIf;
 }
 /// False for the calls of clients, and for the moves that only let time pass or end faults.
 bool disturbs(Move::Kind kind);

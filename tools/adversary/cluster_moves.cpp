@@ -35,17 +35,18 @@ void Cluster::play(const Move& move) {
     const bool elects =
         move.kind == Elect || (needs_leader && move.server == 0 && leader == nullptr);
     if (elects || scenario::disturbs(move.kind)) end_calm();
+    const scenario::MoveGroup family = scenario::group_of(move.kind);
     if (elects)
         elect(host, choices);
     else if (move.kind == Lag)
         lag(host, choices);
-    else if (move.kind >= Split)
+    else if (family == scenario::MoveGroup::Coup)
         plot(move.kind, host, choices);
-    else if (move.kind == FaultFree)
+    else if (move.kind == Calm)
         work(choices);
-    else if (move.kind == Members || move.kind == Transfer)
+    else if (family == scenario::MoveGroup::Operation)
         operate(move.kind, host, choices);
-    else if (move.kind < Members)
+    else if (family == scenario::MoveGroup::Cluster)
         disturb(move.kind, host, choices);
     else if (runs(host))
         act(move.kind, host, choices);

@@ -111,7 +111,7 @@ void LockServers::act(Move::Kind kind, Host& host, Choices& choices) {
 
 std::optional<LockServers::Sent> LockServers::request_for(Move::Kind kind, Choices& choices) {
     using enum Move::Kind;
-    if (kind < Open || kind > Repeat) return std::nullopt;
+    if (scenario::group_of(kind) != scenario::MoveGroup::Request) return std::nullopt;
     if (kind == Repeat && !sent_.empty()) return choices.recent(sent_);
     if (kind == Cancel && !acquires_.empty()) {
         const Sent& old = choices.recent(acquires_);
@@ -237,7 +237,7 @@ void LockServers::on_lease(NodeId server, NodeId caller, SessionId session, Send
     LOCKSTEP_PROMISE(stage, kinds::names_ended_grant, !lease.ended || lease.ended->step > sent.step,
                      "{} gets a lease for session {}, which had ended before the request",
                      stage.name(caller), cite(session));
-    if (std::ranges::count(sessions_, session, &Session::id) == 0)
+    if (!std::ranges::contains(sessions_, session, &Session::id))
         sessions_.push_back({caller, session});
 }
 
@@ -248,7 +248,7 @@ void LockServers::on_renewed(NodeId caller, const wire::KeepAliveReply& reply) {
         for (const Grant& grant : grants_.grants_of(lock)) {
             if (grant.session != reply.session) continue;
             const bool listed =
-                std::ranges::count(reply.grants, grant.seq, &wire::HeldGrant::seq) > 0;
+                std::ranges::contains(reply.grants, grant.seq, &wire::HeldGrant::seq);
             LOCKSTEP_PROMISE(stage, kinds::names_ended_grant, !listed || !grant.ended_before(sent),
                              "a renewal tells {} that it holds {} with token {}, which had ended "
                              "before the request",
