@@ -41,9 +41,7 @@ std::int64_t total_drift(const Scenario& s) {
     return sum;
 }
 
-}  // namespace
-
-std::string_view missing_setting(Mark mark, const Scenario& s) {
+std::string_view missing_resource(Mark mark, const Scenario& s) {
     const bool store = s.resource.kind == ResourceKind::Store;
     const bool row = s.resource.kind == ResourceKind::Row;
     const bool checks_writes = store && s.resource.fencing != Fencing::None;
@@ -67,6 +65,15 @@ std::string_view missing_setting(Mark mark, const Scenario& s) {
         case Mark::WriteAfterExpiry:
         case Mark::WriteAfterRelease:
             return unless(store || row, "a resource that is read and written");
+        default:
+            return {};
+    }
+}
+
+}  // namespace
+
+std::string_view missing_setting(Mark mark, const Scenario& s) {
+    switch (mark) {
         case Mark::HoldEnded:
             return unless(s.lease.hold_max.has_value(), "lease.hold_max");
         case Mark::LockDelayed:
@@ -118,13 +125,13 @@ std::string_view missing_setting(Mark mark, const Scenario& s) {
             return unless(s.swarm || total_drift(s) > s.lease.drift_bound.value,
                           "a clock-drift beyond lease.drift_bound");
         case Mark::ClockStopped:
-            return unless(s.swarm || std::ranges::count(s.faults, sim::ClockMode::Frozen,
-                                                        &sim::Fault::clock) > 0,
+            return unless(s.swarm || std::ranges::contains(s.faults, sim::ClockMode::Frozen,
+                                                           &sim::Fault::clock),
                           "a pause with clock = \"frozen\"");
         case Mark::LockProbed:
             return never_heals(s);
         default:
-            return {};
+            return missing_resource(mark, s);
     }
 }
 

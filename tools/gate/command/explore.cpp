@@ -131,6 +131,37 @@ void say_trouble(const ExploreStore* store, const ExploreArguments& arguments, b
                text::printable(arguments.out), store->trouble());
 }
 
+/// Runs the seeds of the plan into the batch. Returns true if one of them has failed. `said` is
+/// true once the user knows that results cannot be stored.
+bool run_seeds(const ExploreArguments& arguments, const std::vector<scenario::Scenario>& scenarios,
+               harness::ExplorePlan plan, harness::Batch& batch, bool& said) {
+    cli::Progress progress;
+    bool failed = false;
+    bool has_stray_crash = false;
+    if (arguments.fail_fast) plan.enough = [&] { return failed || has_stray_crash; };
+    batch.exploration = harness::explore(
+        plan,
+        [&](std::size_t subject, std::uint64_t seed) {
+            crash_or_hang_for_test(scenarios[subject].name, seed);
+            return harness::checked_run(scenarios[subject], seed);
+        },
+        [&](std::size_t subject, const harness::Outcome& outcome) {
+            const auto before = batch.tallies[subject].failed();
+            batch.tallies[subject].add(outcome);
+            has_stray_crash |= !batch.tallies[subject].stray_crashes().empty();
+            if (batch.tallies[subject].failed() == before) return;
+            failed = true;
+            progress.count_failure();
+        },
+        [&](const harness::ExploreProgress& p) {
+            progress.show(p);
+            if (!said && plan.store != nullptr && !plan.store->trouble().empty()) progress.finish();
+            say_trouble(plan.store, arguments, said);
+        });
+    progress.finish();
+    return failed;
+}
+
 }  // namespace
 
 ExitCode explore(const ExploreArguments& arguments) {
@@ -159,31 +190,8 @@ ExitCode explore(const ExploreArguments& arguments) {
     const std::chrono::milliseconds budget = plan.budget;
     plan.budget -= budget * percent_for_demands / 100;
 
-    cli::Progress progress;
     bool said = false;
-    bool failed = false;
-    bool has_stray_crash = false;
-    if (arguments.fail_fast) plan.enough = [&] { return failed || has_stray_crash; };
-    batch.exploration = harness::explore(
-        plan,
-        [&](std::size_t subject, std::uint64_t seed) {
-            crash_or_hang_for_test(scenarios[subject].name, seed);
-            return harness::checked_run(scenarios[subject], seed);
-        },
-        [&](std::size_t subject, const harness::Outcome& outcome) {
-            const auto before = batch.tallies[subject].failed();
-            batch.tallies[subject].add(outcome);
-            has_stray_crash |= !batch.tallies[subject].stray_crashes().empty();
-            if (batch.tallies[subject].failed() == before) return;
-            failed = true;
-            progress.count_failure();
-        },
-        [&](const harness::ExploreProgress& p) {
-            progress.show(p);
-            if (!said && plan.store != nullptr && !plan.store->trouble().empty()) progress.finish();
-            say_trouble(plan.store, arguments, said);
-        });
-    progress.finish();
+    bool failed = run_seeds(arguments, scenarios, plan, batch, said);
 
     const harness::StopSignals signals;
     harness::FurtherRuns further{

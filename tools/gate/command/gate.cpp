@@ -119,7 +119,7 @@ std::string with_place_of_program(const std::string& needs) {
 /// Parses "2%", "0.5%" or "0". Returns millionths.
 Result<std::uint64_t> share_of(const std::string& text) {
     Ppm share;
-    if ((text != "0" && scenario::parse(text, share)) || share.value < 0 || share.value > million)
+    if ((text != "0" && !scenario::parse(text, share)) || share.value < 0 || share.value > million)
         return Error{fmt::format("--twice: found '{}'; expected a share from 0% to 100%", text),
                      {}};
     return static_cast<std::uint64_t>(share.value);
@@ -386,6 +386,43 @@ Result<std::optional<MixedRuns>> run_upgrades(const GateArguments& arguments, co
     return std::optional(std::move(mixed).value());
 }
 
+void name_subject(const GatePlan& plan, GateReport& report) {
+    const auto tested = harness::those_that_ran(plan.scenarios, report.all.tallies);
+    report.subject = harness::subject_text(tested);
+    report.design = design_statements(tested, properties::core_design());
+    const auto is_users = [](const RunCounts& counts) {
+        return counts.code == TestedCode::Worker || counts.code == TestedCode::Service;
+    };
+    if (!tested.empty() && std::ranges::none_of(report.run_counts, is_users))
+        report.subject += " (not your code)";
+    if (tested.size() == 1) report.client = harness::client_text(tested.front());
+}
+
+/// Replays the regressions, and then judges whether the runs tested enough.
+void conclude(const Inputs& in, GateReport& report) {
+    report.regressions = replay_regressions(
+        in.regressions, !verdict_of(report).has_failed(), [](const RegressionFile& file) {
+            fmt::print(stderr,
+                       "gate: the regression {} now runs differently, so other seeds are tried\n",
+                       text::printable(file.path));
+        });
+    report.interrupted = report.interrupted || harness::StopSignals::caught();
+    set_standings(report, in.known, today());
+    report.minimums = minimums(report.all, in.plan.rates);
+    add_minimums_of_promises(report);
+    if (report.change.changed && (report.stopped_at_failure ||
+                                  !verdict_of(report).texts(harness::Status::Undecided).empty()))
+        forget_never_ran(*report.change.changed);
+}
+
+void note_inputs(const GateArguments& arguments, const Inputs& in, GateReport& report) {
+    report.regressions_note = in.regressions_note;
+    report.has_own_rates = !arguments.rates.empty();
+    report.base_from = in.base_from;
+    report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
+    report.reproduce_needs = in.reproduce_needs;
+}
+
 }  // namespace
 
 ExitCode gate(const GateArguments& arguments) {
@@ -427,11 +464,7 @@ ExitCode gate(const GateArguments& arguments) {
     in.plan.has_failed = mixed.value() && mixed.value()->blocks;
     GateReport report = run_corpus_and_fresh(in.plan, begin, show);
     progress.finish();
-    report.regressions_note = in.regressions_note;
-    report.has_own_rates = !arguments.rates.empty();
-    report.base_from = in.base_from;
-    report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
-    report.reproduce_needs = in.reproduce_needs;
+    note_inputs(arguments, in, report);
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     find_reasons(in.plan, known_of_base(known_still, ""), report, show);
     progress.finish();
@@ -441,33 +474,13 @@ ExitCode gate(const GateArguments& arguments) {
     if (mixed.value()) add_mixed_runs(*std::move(mixed).value(), in.plan, report);
     compare_scenarios(arguments, in.plan, report);
     ask_baseline(arguments, in.plan, begin, report);
-    const auto tested = harness::those_that_ran(in.plan.scenarios, report.all.tallies);
-    report.subject = harness::subject_text(tested);
-    report.design = design_statements(tested, properties::core_design());
-    const auto is_users = [](const RunCounts& counts) {
-        return counts.code == TestedCode::Worker || counts.code == TestedCode::Service;
-    };
-    if (!tested.empty() && std::ranges::none_of(report.run_counts, is_users))
-        report.subject += " (not your code)";
-    if (tested.size() == 1) report.client = harness::client_text(tested.front());
+    name_subject(in.plan, report);
     set_standings(report, in.known, today());
     // A bug can make the search around each regression take minutes. So it comes last, and only if
     // it can still change the verdict.
     if (!in.regressions.empty() && !report.interrupted && told_seeds)
         fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
-    report.regressions = replay_regressions(
-        in.regressions, !verdict_of(report).has_failed(), [](const RegressionFile& file) {
-            fmt::print(stderr,
-                       "gate: the regression {} now runs differently, so other seeds are tried\n",
-                       text::printable(file.path));
-        });
-    report.interrupted = report.interrupted || harness::StopSignals::caught();
-    set_standings(report, in.known, today());
-    report.minimums = minimums(report.all, in.plan.rates);
-    add_minimums_of_promises(report);
-    if (report.change.changed && (report.stopped_at_failure ||
-                                  !verdict_of(report).texts(harness::Status::Undecided).empty()))
-        forget_never_ran(*report.change.changed);
+    conclude(in, report);
     write_repros(arguments, in, begin, report);
     report.elapsed = harness::time_since(begin);
     return files.value().write(report);

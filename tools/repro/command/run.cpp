@@ -372,73 +372,76 @@ void write_timelines(const std::string& title, const std::string& command, const
         perfetto_json(outcome, resolved, [&](std::string_view text) { perfetto.write(text); });
 }
 
-}  // namespace
+/// The inputs of the command, loaded and checked.
+struct Prepared {
+    RunArguments arguments;  ///< with the seed that applies
+    scenario::Scenario loaded;
+    std::optional<harness::ControlRun> control = {};
+    harness::Demands demands = {};
+    Claim claim = {};
+    std::vector<ContrastRun> contrasts = {};
+    harness::RunOptions options = {};
 
-ExitCode run(const RunArguments& given) {
-    RunArguments arguments = given;
-    const std::vector<std::string> names{arguments.scenario};
-    const cli::Selection selection{names, arguments.sets, {}, arguments.sets_from};
-    const auto loaded = cli::load_scenario(arguments.scenario, selection);
-    if (!loaded) return cli::bad_input(loaded.error());
-    arguments.seed = cli::seed_for(loaded.value(), given.seed, given.seed_given);
-    const auto stop = stop_when(arguments.budget);
-    if (!stop) return cli::bad_input(stop.error());
-    const auto control = harness::failing_control(loaded.value(), arguments.seed, stop.value());
-    const scenario::Scenario& scenario = control ? control->scenario : loaded.value();
-    const auto demanded = harness::demands_of(scenario, arguments.seed);
-    if (!demanded) return cli::bad_input(demanded.error());
-    const harness::Demands& demands = demanded.value();
-    const auto claim = claim_of(arguments.scenario);
-    if (!claim) return cli::bad_input(claim.error());
+    const scenario::Scenario& scenario() const { return control ? control->scenario : loaded; }
+    harness::Repeat repeat() const {
+        return {arguments.scenario, arguments.sets, arguments.reproduce_without_config,
+                arguments.until};
+    }
+};
+
+Result<Prepared> prepare(const RunArguments& given) {
+    const std::vector<std::string> names{given.scenario};
+    auto loaded = cli::load_scenario(given.scenario, {names, given.sets, {}, given.sets_from});
+    if (!loaded) return loaded.error();
+    Prepared in{given, *std::move(loaded)};
+    const std::uint64_t seed = in.arguments.seed =
+        cli::seed_for(in.loaded, given.seed, given.seed_given);
+    const auto stop = stop_when(given.budget);
+    if (!stop) return stop.error();
+    in.options.stop = *stop;
+    in.control = harness::failing_control(in.loaded, seed, *stop);
+    const auto demands = harness::demands_of(in.scenario(), seed);
+    if (!demands) return demands.error();
+    in.demands = *demands;
+    const auto claim = claim_of(given.scenario);
+    if (!claim) return claim.error();
+    in.claim = *claim;
     // The labels of a claim are true only for its own settings.
-    const bool is_as_written = arguments.sets.empty() && arguments.until.empty();
-    const auto contrasts =
-        load_contrasts(is_as_written ? claim.value() : Claim(), arguments.scenario);
-    if (!contrasts) return cli::bad_input(contrasts.error());
-    if (!arguments.break_at.empty())
-        if (const auto wrong =
-                harness::stop_in_debugger(scenario, arguments.seed, arguments.break_at, {},
-                                          std::bind_front(decisive_position, std::cref(scenario))))
-            return cli::bad_input({"--break: " + *wrong, {}});
-    harness::RunOptions options;
-    const harness::StopSignals signals;
-    options.stop = stop.value();
-    const auto until = until_of(arguments.until);
-    if (!until) return cli::bad_input(until.error());
-    options.until = until.value();
-    auto opened = Exports::open(arguments);
-    if (!opened) return cli::bad_input(opened.error());
-    Exports exports = std::move(opened).value();
-    const bool quiet = exports.take_standard_output();
-    text::Printing how = text::printing_for(STDOUT_FILENO, arguments.verbose);
-    const text::Paint& paint = how.paint;
-    // The output of a claim is often pasted into a document.
-    const bool is_claim = !contrasts.value().empty();
-    if (is_claim && how.width == 0) how.width = claim_columns;
+    const bool is_as_written = given.sets.empty() && given.until.empty();
+    auto contrasts = load_contrasts(is_as_written ? in.claim : Claim(), given.scenario);
+    if (!contrasts) return contrasts.error();
+    in.contrasts = *std::move(contrasts);
+    const auto until = until_of(given.until);
+    if (!until) return until.error();
+    in.options.until = *until;
+    return in;
+}
 
-    cli::warn_of_unused({&loaded.value(), 1}, arguments.sets, quiet ? stderr : stdout);
-    if (!quiet)
-        fmt::print("{}  seed {}{}\n{}", paint(Tone::Strong, scenario.name), arguments.seed,
-                   arguments.verbose ? fmt::format(", plan epoch {}", scenario::plan_epoch) : "",
-                   paint(Tone::Faint, first_paragraph(scenario.story, is_claim ? how.width : 0)));
-    if (control)
-        fmt::print(quiet ? stderr : stdout, "  note       {}\n",
-                   text::wrapped(control_text(*control), 13, how.width));
+/// The run, and what further runs of its seed have shown.
+struct Simulated {
+    ToldRun told;
+    std::optional<Explanation> why = {};
+    harness::OverallVerdict verdict = {};
+    std::string contrast = {};
+    std::string difference = {};  ///< why the run may not be reproducible
+    std::string fingerprints = {};
+};
+
+/// Makes all runs, before any result is printed, because each of them may crash. In that case it is
+/// called again, in the supervising process, with the `crash`.
+Result<Simulated> simulate(const Prepared& in, Exports& exports, const StoryOptions& story,
+                           const std::optional<harness::SupervisedCrash>& crash) {
+    const scenario::Scenario& scenario = in.scenario();
+    const bool quiet = exports.take_standard_output();
+    harness::RunOptions options = in.options;
     options.keep_log = true;
-    options.keep_messages = arguments.verbose || exports[Export::Perfetto];
+    options.keep_messages = in.arguments.verbose || exports[Export::Perfetto];
     options.checkpoints = true;
-    StoryOptions story;
-    story.verbose = arguments.verbose;
-    story.is_short = !arguments.verbose && !arguments.story;
-    story.paint = paint;
-    story.width = how.width;
     LogNeed need = LogNeed::None;
     if (options.keep_messages || exports[Export::Events] || exports[Export::History])
         need = LogNeed::Whole;
     if (exports[Export::Html]) need = LogNeed::ForPage;
-    if (need != LogNeed::None && !arguments.budget.empty()) need = LogNeed::WithinBudget;
-    harness::Supervisor supervisor;
-    const auto crash = supervisor.fork_and_wait();
+    if (need != LogNeed::None && !in.arguments.budget.empty()) need = LogNeed::WithinBudget;
     if (crash) {
         options.stop = harness::StopSignals::caught;  // the budget may be used up by now
         // The last messages belong to the story of a crash, but to --events only if verbose.
@@ -446,88 +449,142 @@ ExitCode run(const RunArguments& given) {
     }
     auto told =
         crash ? Result<ToldRun>(tell_until_crash(scenario, crash->outcome, options, story, need))
-              : run_with_story(scenario, arguments.seed, options, story, need);
-    if (!told) return cli::bad_input(told.error());
-    Outcome& outcome = told.value().outcome;
+              : run_with_story(scenario, in.arguments.seed, options, story, need);
+    if (!told) return told.error();
+    Simulated run{*std::move(told)};
+    Outcome& outcome = run.told.outcome;
     if (exports[Export::Html] && !options.keep_messages && outcome.end != End::OutOfTime)
         options = add_messages(scenario, outcome, options);
     if (outcome.end == End::OutOfTime)
         outcome.end_detail +=
             harness::StopSignals::caught() ? ", by a signal" : ", when the budget was used up";
-    // Make all further runs before any output. Each of them may crash.
-    std::optional<Explanation> why;
     if ((!quiet || exports[Export::Html]) &&
         (!crash || (options.keep_messages && !outcome.log.empty())))
-        why = why_violated(scenario, outcome, options);
-    const std::string contrast = quiet || crash
-                                     ? ""
-                                     : contrast_text(claim.value(), contrasts.value(),
-                                                     arguments.seed, options.stop, how.width);
+        run.why = why_violated(scenario, outcome, options);
+    if (!quiet && !crash)
+        run.contrast =
+            contrast_text(in.claim, in.contrasts, in.arguments.seed, options.stop, story.width);
     // A crash that a fresh process does not repeat is no failure of this seed.
-    const std::string stray = crash ? doubt_about(*crash, options.until) : "";
-    harness::OverallVerdict verdict =
-        stray.empty() ? harness::verdict_of(outcome, demands) : harness::OverallVerdict();
-    const std::string difference = crash || verdict.status() == Status::Undecided
-                                       ? stray
-                                       : difference_without_log(scenario, outcome, options.until);
-    if (!difference.empty()) verdict.add(Status::Inconclusive, difference);
-    const std::string fingerprints =
-        quiet || !verdict.has_failed() || !difference.empty()
-            ? ""
-            : fingerprint_lines(scenario, outcome, demands, options, why && !crash);
+    if (crash) run.difference = doubt_about(*crash, options.until);
+    if (run.difference.empty()) run.verdict = harness::verdict_of(outcome, in.demands);
+    if (!crash && run.verdict.status() != Status::Undecided)
+        run.difference = difference_without_log(scenario, outcome, options.until);
+    if (!run.difference.empty())
+        run.verdict.add(Status::Inconclusive, run.difference);
+    else if (!quiet && run.verdict.has_failed())
+        run.fingerprints =
+            fingerprint_lines(scenario, outcome, in.demands, options, run.why && !crash);
+    return run;
+}
 
-    const harness::Repeat repeat{arguments.scenario, arguments.sets,
-                                 arguments.reproduce_without_config, arguments.until};
-    const auto resolved = harness::resolve(scenario, arguments.seed);
+/// Returns false if a file is incomplete.
+bool write_files(const Prepared& in, const Simulated& run, const scenario::Resolved& resolved,
+                 Exports& exports) {
+    const Outcome& outcome = run.told.outcome;
     if (cli::OutputFile& events = exports[Export::Events])
         harness::event_lines(outcome, resolved.plan, [&](std::string_view line) {
             events.write(line);
             events.write("\n");
         });
     if (cli::OutputFile& json = exports[Export::Json])
-        json.write(harness::outcome_json(outcome, demands, repeat,
+        json.write(harness::outcome_json(outcome, in.demands, in.repeat(),
                                          {cli::version_number(), harness::build_id()}));
     if (cli::OutputFile& history = exports[Export::History])
         history.write(history::history_of(outcome, resolved));
-    write_timelines(scenario.name, harness::repeat_command(repeat, arguments.seed), outcome,
-                    resolved, why, exports);
-    const bool whole = exports.close();
-    if (!whole) verdict.add(Status::Undecided, "a file was not written");
+    write_timelines(in.scenario().name, harness::repeat_command(in.repeat(), in.arguments.seed),
+                    outcome, resolved, run.why, exports);
+    return exports.close();
+}
 
+void print_heading(const Prepared& in, const text::Printing& how, bool quiet) {
+    cli::warn_of_unused({&in.loaded, 1}, in.arguments.sets, quiet ? stderr : stdout);
+    if (!quiet)
+        fmt::print(
+            "{}  seed {}{}\n{}", how.paint(Tone::Strong, in.scenario().name), in.arguments.seed,
+            in.arguments.verbose ? fmt::format(", plan epoch {}", scenario::plan_epoch) : "",
+            how.paint(Tone::Faint,
+                      first_paragraph(in.scenario().story, in.contrasts.empty() ? 0 : how.width)));
+    if (in.control)
+        fmt::print(quiet ? stderr : stdout, "  note       {}\n",
+                   text::wrapped(control_text(*in.control), 13, how.width));
+}
+
+void print_result(const Prepared& in, Simulated& run, const scenario::Resolved& resolved,
+                  const std::optional<harness::SupervisedCrash>& crash, const text::Printing& how) {
+    const RunArguments& arguments = in.arguments;
+    const scenario::Scenario& scenario = in.scenario();
+    Outcome& outcome = run.told.outcome;
+    if (arguments.verbose)
+        for (const auto& line : outcome.resolved_lines) fmt::print("  drawn: {}\n", line);
+    else if (const std::size_t drawn = outcome.resolved_lines.size(); drawn > 0)
+        fmt::print(
+            "  drawn from the seed: {} {}\n", drawn,
+            drawn == 1 ? "value (--verbose shows it)" : "values and faults (--verbose lists them)");
+    const std::string cause =
+        why_text(run.why, outcome, how) +
+        last_steps_text(outcome, resolved, crash ? crash->callers : std::vector<std::string>(),
+                        how.paint);
+    const harness::Repeat repeat = in.repeat();
+    const std::string warnings =
+        in.control ? ""
+                   : reviewed(scenario, repeat, how,
+                              crash ? harness::StopSignals::caught : in.options.stop, outcome);
+    // The explanation is a better short story.
+    const bool hides_story =
+        run.told.story.empty() || (run.why && !arguments.verbose && !arguments.story);
+    fmt::print(
+        "\n{}{}{}{}  reproduce  {}\n{}  {}\n", hides_story ? "" : run.told.story + "\n", cause,
+        harness::verdict_text(outcome, in.demands, how, harness::subject_and_client({&scenario, 1}),
+                              in.contrasts.empty()),
+        warnings + pin_lines(outcome, resolved, how.width) + run.fingerprints,
+        harness::repeat_command(repeat, arguments.seed),
+        arguments.html.empty() ? next_step(scenario, outcome, exit_code(run.verdict), repeat) : "",
+        last_line(run.verdict, in.demands, outcome, run.difference, how));
+}
+
+}  // namespace
+
+ExitCode run(const RunArguments& given) {
+    const auto prepared = prepare(given);
+    if (!prepared) return cli::bad_input(prepared.error());
+    const Prepared& in = *prepared;
+    if (!given.break_at.empty())
+        if (const auto wrong = harness::stop_in_debugger(
+                in.scenario(), in.arguments.seed, given.break_at, {},
+                std::bind_front(decisive_position, std::cref(in.scenario()))))
+            return cli::bad_input({"--break: " + *wrong, {}});
+    const harness::StopSignals signals;
+    auto exports = Exports::open(in.arguments);
+    if (!exports) return cli::bad_input(exports.error());
+    const bool quiet = exports->take_standard_output();
+    text::Printing how = text::printing_for(STDOUT_FILENO, given.verbose);
+    // The output of a claim is often pasted into a document.
+    if (!in.contrasts.empty() && how.width == 0) how.width = claim_columns;
+    print_heading(in, how, quiet);
+
+    StoryOptions story;
+    story.verbose = given.verbose;
+    story.is_short = !given.verbose && !given.story;
+    story.paint = how.paint;
+    story.width = how.width;
+    harness::Supervisor supervisor;
+    const auto crash = supervisor.fork_and_wait();
+    auto simulated = simulate(in, *exports, story, crash);
+    if (!simulated) return cli::bad_input(simulated.error());
+
+    const auto resolved = harness::resolve(in.scenario(), in.arguments.seed);
+    const bool whole = write_files(in, *simulated, resolved, *exports);
+    if (!whole) simulated->verdict.add(Status::Undecided, "a file was not written");
     // An interruption also stops the second run. Then nobody knows whether the log changed the run.
     if (harness::StopSignals::caught()) {
-        verdict.add(Status::Undecided, "interrupted");
+        simulated->verdict.add(Status::Undecided, "interrupted");
         if (quiet) fmt::print(stderr, "{}: interrupted\n", harness::program_name());
     }
-    if (!quiet) {
-        if (arguments.verbose)
-            for (const auto& line : outcome.resolved_lines) fmt::print("  drawn: {}\n", line);
-        else if (const std::size_t drawn = outcome.resolved_lines.size(); drawn > 0)
-            fmt::print("  drawn from the seed: {} {}\n", drawn,
-                       drawn == 1 ? "value (--verbose shows it)"
-                                  : "values and faults (--verbose lists them)");
-        const std::string cause =
-            why_text(why, outcome, how) +
-            last_steps_text(outcome, resolved, crash ? crash->callers : std::vector<std::string>(),
-                            paint);
-        const std::string warnings =
-            control ? "" : reviewed(scenario, repeat, how, options.stop, outcome);
-        // The explanation is a better short story.
-        const std::string& events = told.value().story;
-        fmt::print(
-            "\n{}{}{}{}  reproduce  {}\n{}  {}\n",
-            events.empty() || (story.is_short && why) ? "" : events + "\n", cause,
-            harness::verdict_text(outcome, demands, how,
-                                  harness::subject_and_client({&scenario, 1}), !is_claim),
-            warnings + pin_lines(outcome, resolved, how.width) + fingerprints,
-            harness::repeat_command(repeat, arguments.seed),
-            arguments.html.empty() ? next_step(scenario, outcome, exit_code(verdict), repeat) : "",
-            last_line(verdict, demands, outcome, difference, how));
-    }
-    if (!quiet && whole && !arguments.html.empty())
-        fmt::print("  timeline   {}\n", text::printable(arguments.html));
-    fmt::print("{}", contrast);
-    return exit_code(verdict);
+    if (!quiet) print_result(in, *simulated, resolved, crash, how);
+    if (!quiet && whole && !given.html.empty())
+        fmt::print("  timeline   {}\n", text::printable(given.html));
+    fmt::print("{}", simulated->contrast);
+    return exit_code(simulated->verdict);
 }
 
 }  // namespace lockstep::repro::command

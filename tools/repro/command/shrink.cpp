@@ -64,6 +64,44 @@ std::pair<std::string, std::string> place_of(const ShrinkArguments& arguments) {
     return {path.has_parent_path() ? path.parent_path().string() : ".", path.filename().string()};
 }
 
+ShrunkFailure shrink_with_progress(const FailureToTell& failure, ShrinkOptions options) {
+    ShrinkProgress progress;
+    options.stop = harness::StopSignals::caught;
+    options.on_progress = [&](const repro::ShrinkProgress& p) { progress.show(p); };
+    auto told = shrink_and_explain(failure, options);
+    progress.finish();
+    return told;
+}
+
+/// Writes the repro, and prints the report.
+ExitCode keep_and_report(const FailureToTell& failure, ShrunkFailure& told,
+                         const std::string& directory, const std::string& name, bool verbose) {
+    const auto path = keep_repro(told.repro, directory, name);
+    if (path)
+        tell_where(told.facts, path.value(), told.repro.seed);
+    else
+        tell_without_repro(failure, told);
+    if (verbose) tell_whole_story(told.facts);
+    fmt::print("{}", failure_report(told.facts, text::paint_for(STDOUT_FILENO),
+                                    text::width_for(STDOUT_FILENO)));
+    if (!path) return cli::bad_input(path.error());
+    fmt::print("\n{} smaller variants were tried in {}; the repro is {}\n",
+               text::grouped(told.shrunk.tried),
+               text::span_text(milliseconds(told.shrunk.elapsed.count())), path.value());
+    if (harness::StopSignals::caught()) return ExitCode::Undecided;
+    return told.facts.doubt.empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
+}
+
+Error does_not_fail(const ShrinkArguments& arguments, std::uint64_t seed) {
+    return Error{
+        fmt::format("{} with seed {} does not {}; `{} explore {}` looks for a seed that does",
+                    text::printable(arguments.scenario), seed,
+                    arguments.property.empty() ? "fail" : "violate " + arguments.property,
+                    text::program_word(harness::program_name()),
+                    text::shell_path(arguments.scenario)),
+        {}};
+}
+
 }  // namespace
 
 ExitCode shrink(const ShrinkArguments& arguments) {
@@ -79,7 +117,8 @@ ExitCode shrink(const ShrinkArguments& arguments) {
         return cli::bad_input(
             {"--out: this file already exists; remove it, or name another", arguments.out});
     auto [directory, name] = place_of(arguments);
-    if (const auto error = check_repro_place(directory, name)) return cli::bad_input(*error);
+    if (const auto checked = check_repro_place(directory, name); !checked)
+        return cli::bad_input(checked.error());
 
     cli::warn_of_unused({&loaded.value(), 1}, arguments.sets);
     const harness::StopSignals signals;
@@ -101,14 +140,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
         return ExitCode::Undecided;
     }
     auto why = failure_to_shrink(scenario, outcome, property.value());
-    if (!why)
-        return cli::bad_input(Error{
-            fmt::format("{} with seed {} does not {}; `{} explore {}` looks for a seed that does",
-                        text::printable(arguments.scenario), seed,
-                        arguments.property.empty() ? "fail" : "violate " + arguments.property,
-                        text::program_word(harness::program_name()),
-                        text::shell_path(arguments.scenario)),
-            {}});
+    if (!why) return cli::bad_input(does_not_fail(arguments, seed));
 
     if (why->property) {
         const harness::Failure first{seed, outcome.digest, outcome.end, "", outcome.reports};
@@ -117,35 +149,18 @@ ExitCode shrink(const ShrinkArguments& arguments) {
             if (covers(*why, found)) why = found;
     }
 
-    ShrinkProgress progress;
-    ShrinkOptions options;
-    options.budget = span.value();
-    options.with_excused = why->property && !violated_at(outcome, *why);
-    options.stop = harness::StopSignals::caught;
-    options.on_progress = [&](const repro::ShrinkProgress& p) { progress.show(p); };
     const FailureToTell failure{
         &scenario,
         {arguments.scenario, arguments.sets, arguments.reproduce_without_config},
         seed,
         *why};
-    auto told = shrink_and_explain(failure, options);
-    progress.finish();
+    ShrinkOptions options;
+    options.budget = span.value();
+    options.with_excused = why->property && !violated_at(outcome, *why);
+    auto told = shrink_with_progress(failure, options);
     if (control) told.facts.control = control_text(*control);
     if (name.empty()) name = repro_name(scenario.name, *why, seed);
-    const auto path = keep_repro(told.repro, directory, name);
-    if (path)
-        tell_where(told.facts, path.value(), told.repro.seed);
-    else
-        tell_without_repro(failure, told);
-    if (arguments.verbose) tell_whole_story(told.facts);
-    fmt::print("{}", failure_report(told.facts, text::paint_for(STDOUT_FILENO),
-                                    text::width_for(STDOUT_FILENO)));
-    if (!path) return cli::bad_input(path.error());
-    fmt::print("\n{} smaller variants were tried in {}; the repro is {}\n",
-               text::grouped(told.shrunk.tried),
-               text::span_text(milliseconds(told.shrunk.elapsed.count())), path.value());
-    if (harness::StopSignals::caught()) return ExitCode::Undecided;
-    return told.facts.doubt.empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
+    return keep_and_report(failure, told, directory, name, arguments.verbose);
 }
 
 }  // namespace lockstep::repro::command

@@ -82,6 +82,87 @@ void add_library_options(CLI::App& command, Arguments& arguments) {
     add("--junit", arguments.junit, "FILE", "Writes the results as JUnit XML; - for stdout");
 }
 
+void add_test_options(CLI::App& command, LiveArguments& arguments) {
+    const auto text = [&](const char* name, std::string& value, const char* type,
+                          const char* help) {
+        return command.add_option(name, value, help)->type_name(type);
+    };
+    const auto span = [&](const char* name, std::string& value, const char* help) {
+        text(name, value, "SPAN", help)->check(cli::wall_time());
+    };
+    text("service", arguments.service, "SERVICE",
+         "Service to test: etcd, redis, redis-failover, zookeeper or lockstepd (default: all). "
+         "With --adapter or --wrapper, also: redlock, etcd-cluster, zookeeper-cluster, "
+         "lockstepd-cluster, consul, kubernetes, postgres, pgbouncer or file");
+    text("--server", arguments.server, "PATH",
+         "Server program to test (default: the installed one)");
+    text("--faults", arguments.faults, "NAME", "Fault to inject (default pause)")
+        ->check(CLI::IsMember({"none", "pause", "crash-kill", "cut", "delay"}));
+    text("--aim", arguments.aim, "WHO", "Process that the fault hits (default leader)")
+        ->check(CLI::IsMember({"leader", "server", "holder", "client"}));
+    span("--fault-for", arguments.fault_for, "Length of each fault (default: depends on --ttl)");
+    span("--extra", arguments.extra,
+         "Latency added to each packet by --faults delay (default: depends on --ttl)");
+    span("--run-for", arguments.run_for, "Time limit for the clients' work (default 50s)");
+    text("--ttl", arguments.ttl, "SPAN", "Length of a lease (default 2s; kubernetes: 15s)")
+        ->check(cli::wall_time())
+        ->check([](const std::string& ttl) {
+            constexpr std::chrono::milliseconds shortest{100};
+            return cli::parse_wall_time("", ttl).value() < shortest
+                       ? "found " + ttl + "; expected 100ms or more"
+                       : std::string();
+        });
+    text("--workload", arguments.workload, "NAME", "What the clients do (default counter)")
+        ->check(CLI::IsMember({"counter", "election", "cron"}));
+    command.add_option("--clients", arguments.clients, "Number of client processes (default 4)")
+        ->type_name("N")
+        ->check(CLI::Range(2, 26));
+    command
+        .add_option("--runs", arguments.runs, "Number of runs (default 1, or 3 without SERVICE)")
+        ->type_name("N")
+        ->check(cli::whole_number())
+        ->check([](const std::string& runs) {
+            return std::string(runs == "0" ? "found 0; expected 1 or more" : "");
+        });
+    command.add_flag("--careful", arguments.careful,
+                     "Makes clients check that they still hold the lock, and turns fencing on");
+    text("--fencing", arguments.fencing, "NAME",
+         "Whether the store checks fencing tokens (default: only with --careful)")
+        ->check(CLI::IsMember({"none", "fenced"}));
+    command.add_flag("--against-model", arguments.against_model,
+                     "Also runs the test on the service's model, and prints both results");
+    text("--history", arguments.history, "FILE",
+         "Writes the clients' calls and results to this file");
+    text("--markdown", arguments.markdown, "FILE",
+         "Without SERVICE: writes the table as Markdown; - for stdout");
+}
+
+void add_endpoint_options(CLI::App& command, LiveArguments& arguments) {
+    const auto text = [&](const char* name, std::string& value, const char* type,
+                          const char* help) {
+        return command.add_option(name, value, help)->type_name(type);
+    };
+    CLI::Option* const endpoints =
+        command
+            .add_option("--endpoints", arguments.endpoints,
+                        "Tests a running service at these addresses; faults hit only the clients")
+            ->type_name("HOST:PORT,...")
+            ->delimiter(',')
+            ->allow_extra_args(false)
+            ->excludes(command.get_option("--server"));
+    text("--prefix", arguments.prefix, "NAME",
+         "Prefix of every key that the test creates (default lockstep-live)")
+        ->needs(endpoints);
+    text("--user", arguments.user, "NAME", "User name for logging in")->needs(endpoints);
+    text("--password-file", arguments.password_file, "FILE", "File with the password in line 1")
+        ->needs(endpoints);
+    text("--cacert", arguments.authority, "FILE", "CA certificate for https")->needs(endpoints);
+    text("--cert", arguments.certificate, "FILE", "Client certificate for https")->needs(endpoints);
+    text("--key", arguments.key, "FILE", "Private key for --cert")->needs(endpoints);
+    command.add_flag("--yes", arguments.yes, "Runs the test even if the service holds other data")
+        ->needs(endpoints);
+}
+
 void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
     constexpr const char* group = "Simulation";
     episodes::SeedsArguments& exploring = arguments.exploring;
@@ -160,7 +241,7 @@ cli::Words live_services() {
     cli::Words names;
     for (const Service& service : services()) names.emplace_back(service.name);
     for (const std::string& name : server_names())
-        if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
+        if (!std::ranges::contains(names, name)) names.push_back(name);
     return names;
 }
 
@@ -193,77 +274,8 @@ void add_live(cli::CommandLine& line) {
         line.add("live", "Tests a real lock service or library on this machine", live);
     CLI::App* command = line.last().options;
     join_other_commands(line);
-    const auto text = [&](const char* name, std::string& value, const char* type,
-                          const char* help) {
-        return command->add_option(name, value, help)->type_name(type);
-    };
-    const auto span = [&](const char* name, std::string& value, const char* help) {
-        text(name, value, "SPAN", help)->check(cli::wall_time());
-    };
-    text("service", arguments.service, "SERVICE",
-         "Service to test: etcd, redis, redis-failover, zookeeper or lockstepd (default: all). "
-         "With --adapter or --wrapper, also: redlock, etcd-cluster, zookeeper-cluster, "
-         "lockstepd-cluster, consul, kubernetes, postgres, pgbouncer or file");
-    text("--server", arguments.server, "PATH",
-         "Server program to test (default: the installed one)");
-    text("--faults", arguments.faults, "NAME", "Fault to inject (default pause)")
-        ->check(CLI::IsMember({"none", "pause", "crash-kill", "cut", "delay"}));
-    text("--aim", arguments.aim, "WHO", "Process that the fault hits (default leader)")
-        ->check(CLI::IsMember({"leader", "server", "holder", "client"}));
-    span("--fault-for", arguments.fault_for, "Length of each fault (default: depends on --ttl)");
-    span("--extra", arguments.extra,
-         "Latency added to each packet by --faults delay (default: depends on --ttl)");
-    span("--run-for", arguments.run_for, "Time limit for the clients' work (default 50s)");
-    text("--ttl", arguments.ttl, "SPAN", "Length of a lease (default 2s; kubernetes: 15s)")
-        ->check(cli::wall_time())
-        ->check([](const std::string& ttl) {
-            constexpr std::chrono::milliseconds shortest{100};
-            return cli::parse_wall_time("", ttl).value() < shortest
-                       ? "found " + ttl + "; expected 100ms or more"
-                       : std::string();
-        });
-    text("--workload", arguments.workload, "NAME", "What the clients do (default counter)")
-        ->check(CLI::IsMember({"counter", "election", "cron"}));
-    command->add_option("--clients", arguments.clients, "Number of client processes (default 4)")
-        ->type_name("N")
-        ->check(CLI::Range(2, 26));
-    command
-        ->add_option("--runs", arguments.runs, "Number of runs (default 1, or 3 without SERVICE)")
-        ->type_name("N")
-        ->check(cli::whole_number())
-        ->check([](const std::string& runs) {
-            return std::string(runs == "0" ? "found 0; expected 1 or more" : "");
-        });
-    command->add_flag("--careful", arguments.careful,
-                      "Makes clients check that they still hold the lock, and turns fencing on");
-    text("--fencing", arguments.fencing, "NAME",
-         "Whether the store checks fencing tokens (default: only with --careful)")
-        ->check(CLI::IsMember({"none", "fenced"}));
-    command->add_flag("--against-model", arguments.against_model,
-                      "Also runs the test on the service's model, and prints both results");
-    text("--history", arguments.history, "FILE",
-         "Writes the clients' calls and results to this file");
-    text("--markdown", arguments.markdown, "FILE",
-         "Without SERVICE: writes the table as Markdown; - for stdout");
-    CLI::Option* const endpoints =
-        command
-            ->add_option("--endpoints", arguments.endpoints,
-                         "Tests a running service at these addresses; faults hit only the clients")
-            ->type_name("HOST:PORT,...")
-            ->delimiter(',')
-            ->allow_extra_args(false)
-            ->excludes(command->get_option("--server"));
-    text("--prefix", arguments.prefix, "NAME",
-         "Prefix of every key that the test creates (default lockstep-live)")
-        ->needs(endpoints);
-    text("--user", arguments.user, "NAME", "User name for logging in")->needs(endpoints);
-    text("--password-file", arguments.password_file, "FILE", "File with the password in line 1")
-        ->needs(endpoints);
-    text("--cacert", arguments.authority, "FILE", "CA certificate for https")->needs(endpoints);
-    text("--cert", arguments.certificate, "FILE", "Client certificate for https")->needs(endpoints);
-    text("--key", arguments.key, "FILE", "Private key for --cert")->needs(endpoints);
-    command->add_flag("--yes", arguments.yes, "Runs the test even if the service holds other data")
-        ->needs(endpoints);
+    add_test_options(*command, arguments);
+    add_endpoint_options(*command, arguments);
     add_library_options(*command, arguments.library);
     add_simulation_options(*command, arguments);
     command->final_callback([command, &arguments] {
