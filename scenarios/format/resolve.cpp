@@ -56,11 +56,7 @@ void draw_numbers(const Scenario& s, Drawer& draw, Resolved& r) {
     r.election_max = draw.duration("raft.election_timeout_max", s.raft.election_max);
     r.heartbeat = s.raft.heartbeat;
     r.snapshot_every = draw.count("raft.snapshot_every", s.raft.snapshot_every);
-    r.append_entries = s.raft.append_entries;
-    r.inflight_appends = s.raft.inflight_appends;
-    r.tail_entries = s.raft.tail_entries;
-    r.snapshot_piece = s.raft.snapshot_piece;
-    r.large_table = s.raft.large_table;
+    r.raft = s.raft;
     r.mixed_settings = s.cluster.mixed_settings;
     r.audits = s.run.audits;
     r.resource = s.resource.kind;
@@ -82,7 +78,7 @@ std::vector<std::string> aimed_names(const sim::Aim& aim, const Resolved& r) {
             const sim::Aim one = aim_of(part);
             const auto members = one.by == sim::Aim::By::Group ? aimed_names(one, r)
                                                                : std::vector<std::string>{part};
-            names.insert(names.end(), members.begin(), members.end());
+            names.append_range(members);
         }
         return names;
     }
@@ -145,7 +141,7 @@ void plan_listed_faults(const Scenario& s, Drawer& draw, Resolved& r) {
         sim::FaultPlan faults = single_faults(s.faults[i], i, draw, r);
         for (sim::Fault& fault : faults) fault.is_failover = false;  // a repro demands no successor
         if (choose_strike(s, i, faults, r, draw)) r.chosen_strikes.push_back({i, r.plan.size()});
-        r.plan.insert(r.plan.end(), faults.begin(), faults.end());
+        r.plan.append_range(faults);
         r.listed_positions.resize(r.plan.size(), i);
     }
 }
@@ -183,8 +179,8 @@ sim::SwarmInput swarm_input(const Scenario& s, const Resolved& r, const Vocabula
     input.drift_bound = r.drift_bound;
     input.break_clocks = s.swarm->break_clocks;
     input.break_disks = s.swarm->break_disks;
-    input.kill_connections = std::ranges::count(input.kinds, sim::FaultKind::DeadConnection) > 0;
-    input.damage_frames = std::ranges::count(input.kinds, sim::FaultKind::DamageFrame) > 0;
+    input.kill_connections = std::ranges::contains(input.kinds, sim::FaultKind::DeadConnection);
+    input.damage_frames = std::ranges::contains(input.kinds, sim::FaultKind::DamageFrame);
     input.unlimited = s.run.budget == Budget::Unlimited;
     for (std::size_t z = 1; z <= r.zones.size(); ++z)
         input.groups.push_back(fmt::format("zone-{}", z));
@@ -262,12 +258,12 @@ Resolved resolve_without_late_writes(const Scenario& scenario, std::uint64_t see
         r.drawn.insert(r.drawn.begin(), notes.begin(), notes.end());
         return r;
     }
-    const auto objection = check_pinned(scenario);
-    LOCKSTEP_ASSERT(!objection, "{}: {}", objection->key, objection->message);
+    const auto checked = check_pinned(scenario);
+    LOCKSTEP_ASSERT(checked.has_value(), "{}: {}", checked.error().key, checked.error().message);
     if (scenario.swarm && scenario.swarm->operations > 0) {
         Scenario listed = scenario;
         const std::vector<Operation> drawn = draw_operations(scenario, seed);
-        listed.operations.insert(listed.operations.end(), drawn.begin(), drawn.end());
+        listed.operations.append_range(drawn);
         listed.swarm->operations = 0;
         Resolved r = resolve_without_late_writes(listed, seed, words);
         r.drawn.push_back(fmt::format("swarm operations: {} planned", drawn.size()));
@@ -297,7 +293,7 @@ Resolved resolve_without_late_writes(const Scenario& scenario, std::uint64_t see
         const sim::SwarmInput input = swarm_input(scenario, r, words);
         sim::SwarmPlan swarm = scenario.swarm->patterns ? sim::draw_patterns(input, rhythm_of(r))
                                                         : sim::draw_swarm(input);
-        r.plan.insert(r.plan.end(), swarm.faults.begin(), swarm.faults.end());
+        r.plan.append_range(swarm.faults);
         for (std::string& line : swarm.dimensions) r.drawn.push_back("swarm " + std::move(line));
     }
     if (r.recoverable) r.quiet = scenario.run.quiet.value_or(shortest_quiet(pinned(scenario, r)));

@@ -44,7 +44,7 @@ struct Resolved {
     Duration election_max;
     Duration heartbeat;
     std::uint64_t snapshot_every = 0;
-    std::uint64_t append_entries = 0;
+    RaftSettings raft;  ///< as written; the members above have the values that were drawn
 
     ResourceKind resource = ResourceKind::Store;
     Fencing fencing = Fencing::Fenced;
@@ -78,11 +78,7 @@ struct Resolved {
     std::vector<std::string> drawn;
 
     bool mixed_settings = false;
-    std::uint64_t inflight_appends = RaftSettings().inflight_appends;
-    std::uint64_t tail_entries = RaftSettings().tail_entries;
     bool audits = false;
-    std::uint64_t snapshot_piece = RaftSettings().snapshot_piece;
-    std::uint64_t large_table = RaftSettings().large_table;
     std::uint32_t shards = 1;
     std::uint32_t group_size = 0;
     std::uint32_t spares = 0;  ///< the last of `servers`

@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "core/events/event.hpp"
 #include "scenarios/format/choices.hpp"
+#include "scenarios/format/key_rows.hpp"
 #include "scenarios/format/operated_services.hpp"
 #include "scenarios/format/operations.hpp"
 #include "scenarios/format/pinned_check.hpp"
@@ -17,8 +18,6 @@ namespace lockstep::scenario {
 namespace {
 
 using sim::to_string;
-
-constexpr Duration shortest_ttl = milliseconds(100);
 
 /// The services of the Raft kit use Lockstep's client, too.
 bool has_own_client(const Scenario& scenario) {
@@ -40,20 +39,47 @@ constexpr std::int64_t most_loss_to_recover = 100'000;
 
 }  // namespace
 
+/// Checks that the value of a row lies in its range.
+struct Checker::Ranges {
+    Checker& checker;
+
+    void operator()(const char* /*key*/, const auto& /*value*/,
+                    key_rows::IfSet /*when*/ = {}) const {}
+    void operator()(const char* key, const auto& value, key_rows::Counts range, auto...) const {
+        if constexpr (requires { value.min; })
+            checker.range(key, value, range.least, range.most);
+        else
+            checker.number(key, value, range.least, range.most);
+    }
+    void operator()(const char* key, const auto& value, key_rows::Times range, auto...) const {
+        if constexpr (requires { value.min; })
+            checker.range(key, value, range.least, range.most);
+        else if constexpr (!requires { value.duration; })
+            checker.span(key, value, range.least, range.most);
+        else if (value.duration)
+            checker.span(key, *value.duration, range.least, range.most);
+    }
+    void operator()(const char* key, const auto& value, key_rows::LeaseTimes range, auto...) const {
+        (*this)(key, value, key_rows::Times{range.least, longest_lease_time(checker.s_)});
+    }
+    void operator()(const char* key, Ppm value, key_rows::Shares range, auto...) const {
+        checker.share(key, value, range.most_ppm);
+    }
+};
+
 void Checker::cluster() {
     const auto plain = [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
     };
-    if (!std::all_of(s_.name.begin(), s_.name.end(), plain))
+    if (!std::ranges::all_of(s_.name, plain))
         object("name", fmt::format("found \"{}\"; expected a to z, 0 to 9 and -", s_.name));
     // Only the program knows which services were built into it, so this checks only the spelling.
-    if (s_.service.empty() || !std::all_of(s_.service.begin(), s_.service.end(), plain))
+    if (s_.service.empty() || !std::ranges::all_of(s_.service, plain))
         object("service", fmt::format("found \"{}\"; expected a to z, 0 to 9 and -", s_.service));
     number("cluster.servers", s_.cluster.servers, 1,
            s_.cluster.group_size > 0 ? limits::all_servers : limits::servers,
            s_.cluster.servers == 0 ? ", which cannot form a quorum" : "");
-    number("cluster.clients", s_.cluster.clients, 0, limits::fleet);
-    number("cluster.rude_clients", s_.cluster.rude_clients, 0, limits::clients);
+    key_rows::visit_cluster(s_, Ranges{*this});
     if (s_.cluster.rude_clients > 0 && !may_be_own_service(s_.service))
         object("cluster.rude_clients",
                fmt::format("found {}; expected 0, because only the services \"raft\" and "
@@ -64,25 +90,19 @@ void Checker::cluster() {
                "found true; expected false, because only the services \"raft\" and \"lockstepd\" "
                "draw settings for "
                "each process");
-    number("cluster.locks", s_.cluster.locks, 1, limits::locks);
-    number("cluster.sessions", s_.cluster.sessions, 1, limits::sessions);
     if (std::uint64_t{s_.cluster.clients} * s_.cluster.sessions > limits::workers)
         object("cluster.sessions",
                fmt::format("found {} for each of {} clients; expected at most {} workers in all",
                            s_.cluster.sessions, s_.cluster.clients, limits::workers));
-    number("cluster.zones", s_.cluster.zones, 0, limits::zones);
-    number("cluster.age", s_.cluster.age, 0, limits::age);
-    span("cluster.timer_resolution", s_.cluster.timer_resolution, Duration{}, seconds(1));
-    span("cluster.message_cost", s_.cluster.message_cost, Duration{}, seconds(1));
     if (s_.cluster.zones > s_.cluster.servers)
         object("cluster.zones", fmt::format("found {}; expected at most the number of servers, {}",
                                             s_.cluster.zones, s_.cluster.servers));
-    server_limits();
+    key_rows::visit_limits(s_, Ranges{*this});
     if (s_.swarm && s_.cluster.clients == 0)
         object("cluster.clients",
                "found 0; expected at least 1, because [swarm] also aims faults at clients");
-    const bool zone_loss = s_.swarm && std::find(s_.swarm->kinds.begin(), s_.swarm->kinds.end(),
-                                                 sim::FaultKind::ZoneLoss) != s_.swarm->kinds.end();
+    const bool zone_loss =
+        s_.swarm && std::ranges::contains(s_.swarm->kinds, sim::FaultKind::ZoneLoss);
     if (zone_loss && s_.cluster.zones == 0)
         object("swarm.kinds",
                "found \"zone-loss\", but the scenario has no zones; set cluster.zones");
@@ -90,11 +110,8 @@ void Checker::cluster() {
 
 void Checker::lease() {
     const Lease& lease = s_.lease;
-    const Duration longest_ttl = longest_lease_time(s_);
-    range("lease.ttl", lease.ttl, shortest_ttl, longest_ttl);
-    share("lease.drift_bound", lease.drift_bound, 500'000);
-    span("lease.margin", lease.margin, Duration{}, longest_ttl);
-    if (first_) return;
+    key_rows::visit_lease(s_, Ranges{*this});
+    if (!checked_) return;
     const Duration renewal = lease.renew_every.value_or(lease.ttl.min / 3);
     const Duration usable = shrink(lease.ttl.min, lease.drift_bound) - lease.margin;
     const bool needs_third = has_own_client(s_);  // other clients may renew more rarely
@@ -113,17 +130,7 @@ void Checker::lease() {
                                                      to_string(lease.ttl.min))
                                        : "",
                            to_string(usable)));
-}
-
-void Checker::lease_options() {
-    const Lease& lease = s_.lease;
-    const Duration longest_ttl = longest_lease_time(s_);
-    if (lease.checkpoint_every)
-        span("lease.checkpoint_every", *lease.checkpoint_every, milliseconds(10), longest_ttl);
-    if (lease.lock_delay) span("lease.lock_delay", *lease.lock_delay, milliseconds(1), longest_ttl);
-    if (!lease.hold_max) return;
-    span("lease.hold_max", *lease.hold_max, milliseconds(1), longest_ttl);
-    if (shrink(*lease.hold_max, lease.drift_bound) <= lease.margin)
+    if (lease.hold_max && shrink(*lease.hold_max, lease.drift_bound) <= lease.margin)
         object(
             "lease.hold_max",
             fmt::format(
@@ -132,22 +139,10 @@ void Checker::lease_options() {
                 to_string(*lease.hold_max), text_of(lease.drift_bound), to_string(lease.margin)));
 }
 
-void Checker::server_limits() {
-    const ServerLimits& l = s_.limits;
-    number("limits.sessions", l.sessions, 1, 1'000'000);
-    number("limits.locks_per_session", l.locks_per_session, 1, 1'000'000);
-    number("limits.requests_per_session", l.requests_per_session, 1, 1'000'000);
-    number("limits.waiters", l.waiters, 0, 1'000'000);
-    number("limits.pending", l.pending, 1, 1'000'000);
-    number("limits.ended_nonces", l.ended_nonces, 1, 1'000);
-    number("limits.idle_clients", l.idle_clients, 0, 1'000'000);
-}
-
 void Checker::raft() {
     const RaftSettings& raft = s_.raft;
-    range("raft.election_timeout_min", raft.election_min, milliseconds(1), seconds(3'600));
-    range("raft.election_timeout_max", raft.election_max, milliseconds(1), seconds(3'600));
-    if (first_) return;
+    key_rows::visit_raft(s_, Ranges{*this});
+    if (!checked_) return;
     if (raft.election_max.min < raft.election_min.max)
         object("raft.election_timeout_max",
                fmt::format("found {}; expected at least {}, the highest raft.election_timeout_min",
@@ -157,28 +152,14 @@ void Checker::raft() {
                fmt::format("found {}; expected at least 1ms, and less than the shortest election "
                            "timeout, {}",
                            to_string(raft.heartbeat), to_string(raft.election_min.min)));
-    range("raft.snapshot_every", raft.snapshot_every, 1, 1'000'000'000);
-    number("raft.append_entries", raft.append_entries, 1, 10'000);
-    number("raft.inflight_appends", raft.inflight_appends, 1, 10'000);
-    number("raft.tail_entries", raft.tail_entries, 0, 1'000'000);
-    number("raft.snapshot_piece", raft.snapshot_piece, 16, 1'000'000'000);
-    number("raft.large_table", raft.large_table, 0, 1'000'000'000);
 }
 
 void Checker::surroundings() {
     const NetworkSettings& network = s_.network;
-    range("network.delay", network.delay, Duration{}, seconds(3'600));
-    share("network.tail_chance", network.tail_chance);
-    span("network.tail", network.tail, Duration{}, seconds(3'600));
+    key_rows::visit_surroundings(s_, Ranges{*this});
     share("network.loss", network.loss,
           s_.run.budget == Budget::Recoverable ? most_loss_to_recover : most_loss);
-    share("network.duplicate", network.duplicate);
-    share("network.reorder", network.reorder);
-    span("network.connection_timeout", network.connection_timeout, milliseconds(1), seconds(3'600));
-    span("network.per_kib", network.per_kib, Duration{}, seconds(1));
-    span("disk.per_kib", s_.disk.per_kib, Duration{}, seconds(1));
-    range("disk.sync", s_.disk.sync, Duration{}, seconds(3'600));
-    if (first_ || s_.run.budget != Budget::Recoverable) return;
+    if (!checked_ || s_.run.budget != Budget::Recoverable) return;
     // Otherwise no server could win an election in time, and LIVE-1 would blame the service.
     const Duration vote = network.delay.max * 2 + s_.disk.sync.max;
     if (vote >= s_.raft.election_min.min)
@@ -199,33 +180,17 @@ void Checker::surroundings() {
 
 void Checker::workload() {
     const Workload& workload = s_.workload;
-    range("workload.think", workload.think, Duration{}, limits::longest);
-    range("workload.hold", workload.hold, Duration{}, limits::longest);
+    key_rows::visit_workload(s_, Ranges{*this});
     if (workload.wait_max != Duration::max())
         span("workload.wait_max", workload.wait_max, Duration{}, longest_lease_time(s_));
-    if (workload.served_within) {
-        span("workload.served_within", *workload.served_within, milliseconds(1),
-             longest_lease_time(s_));
-        if (*workload.served_within >= workload.wait_max)
-            object("workload.served_within",
-                   fmt::format("found {}; expected less than workload.wait_max, which is {}, "
-                               "because no client waits longer than that",
-                               to_string(*workload.served_within), to_string(workload.wait_max)));
-    }
-    if (workload.work_within) {
-        span("workload.work_within", *workload.work_within, milliseconds(1), limits::longest);
-        if (s_.cluster.clients == 0)
-            object("workload.work_within",
-                   "there are no workers; leave it out, or raise cluster.clients");
-    }
-    span("workload.period", workload.period, milliseconds(1), limits::longest);
-    number("workload.writes", workload.writes, 1, 1'000);
-    number("workload.locks_at_once", workload.locks_at_once, 0, limits::locks);
-    span("workload.drain", workload.drain, Duration{}, limits::longest);
-    span("workload.stop_every", workload.stop_every, milliseconds(1), limits::longest);
-    if (workload.request_timeout)
-        span("workload.request_timeout", *workload.request_timeout, milliseconds(1),
-             limits::longest);
+    if (workload.served_within && *workload.served_within >= workload.wait_max)
+        object("workload.served_within",
+               fmt::format("found {}; expected less than workload.wait_max, which is {}, "
+                           "because no client waits longer than that",
+                           to_string(*workload.served_within), to_string(workload.wait_max)));
+    if (workload.work_within && s_.cluster.clients == 0)
+        object("workload.work_within",
+               "there are no workers; leave it out, or raise cluster.clients");
     const bool calls =
         workload.kind == WorkloadKind::Cron || workload.kind == WorkloadKind::Payments;
     // These two mistakes would change nothing, and the run would prove nothing.
@@ -250,9 +215,8 @@ void Checker::workload() {
 }
 
 void Checker::phases() {
-    span("run.faults_for", s_.run.faults_for, milliseconds(1), limits::longest);
-    span("run.slack", s_.run.slack, Duration{}, seconds(3'600));
-    if (!s_.run.quiet || first_) return;
+    key_rows::visit_run(s_, Ranges{*this});
+    if (!s_.run.quiet || !checked_) return;
     span("run.quiet", *s_.run.quiet, Duration{}, limits::longest);
     const Duration least = shortest_quiet(s_);
     if (s_.run.budget == Budget::Recoverable && *s_.run.quiet < least)
@@ -300,7 +264,7 @@ void Checker::repro(const ReproNote& note) {
     const auto is_hash = [](std::string_view text) {
         return text.size() == 16 && text.find_first_not_of("0123456789abcdef") == text.npos;
     };
-    if (note.fingerprint.find('/') == std::string::npos)
+    if (!note.fingerprint.contains('/'))
         object("repro.fingerprint",
                fmt::format("found \"{}\"; expected a property and the kind of its evidence, such "
                            "as \"FENCE-2/lost-update\"",
@@ -315,16 +279,16 @@ void Checker::repro(const ReproNote& note) {
     number("repro.plan_epoch", note.plan_epoch, 1, 1'000'000);
 }
 
-std::optional<Objection> check(const Scenario& scenario) {
-    const auto objection = Checker(scenario).run();
-    if (scenario.draws.empty()) return objection;
+Checked check(const Scenario& scenario) {
+    auto as_written = Checker(scenario).run();
+    if (scenario.draws.empty()) return as_written;
     // A drawn value replaces the value in the scenario. So only the combinations with drawn values
     // must be valid.
-    const auto refused = refuse_choices(scenario);
-    return refused && objection ? objection : refused;
+    auto drawn = refuse_choices(scenario);
+    return !drawn && !as_written ? as_written : drawn;
 }
 
-std::optional<Objection> check_pinned(const Scenario& scenario) {
+Checked check_pinned(const Scenario& scenario) {
     return scenario.draws.empty() ? Checker(scenario, true).run() : check(scenario);
 }
 

@@ -24,25 +24,26 @@ public:
     explicit Checker(const Scenario& scenario, bool pinned = false)
         : s_(scenario), by_hand_(!pinned && !scenario.repro) {}
 
-    std::optional<Objection> run() {
+    Checked run() {
         cluster();
-        if (!first_) first_ = check_groups(s_);
+        if (checked_) checked_ = check_groups(s_);
         lease();
-        lease_options();
         raft();
         surroundings();
         workload();
         expectations();
         for (std::size_t i = 0; i < s_.faults.size(); ++i) fault(s_.faults[i], i);
         phases();
-        if (!first_) first_ = check_operations(s_);
+        if (checked_) checked_ = check_operations(s_);
         if (s_.repro) repro(*s_.repro);
-        return first_;
+        return checked_;
     }
 
 private:
+    struct Ranges;
+
     void object(std::string key, std::string message) {
-        if (!first_) first_ = Objection{std::move(key), std::move(message)};
+        if (checked_) checked_ = Objection{std::move(key), std::move(message)};
     }
     void number(const char* key, std::uint64_t value, std::uint64_t low, std::uint64_t high,
                 const char* note = "") {
@@ -74,8 +75,6 @@ private:
 
     void cluster();
     void lease();
-    void lease_options();
-    void server_limits();
     void raft();
     void surroundings();
     void workload();
@@ -118,7 +117,7 @@ private:
 
     const Scenario& s_;
     const bool by_hand_;  ///< also refuse values that can run, but have no effect
-    std::optional<Objection> first_;
+    Checked checked_;     ///< has the first error
 };
 
 }  // namespace lockstep::scenario

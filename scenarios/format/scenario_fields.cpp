@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "scenarios/format/key_rows.hpp"
 #include "scenarios/format/key_tables.hpp"
 #include "scenarios/format/scenario_spelling.hpp"
 
@@ -13,102 +14,18 @@ namespace lockstep::scenario {
 namespace {
 
 using spelling::Kinds;
-using spelling::OrAuto;
-using spelling::OrForever;
-using spelling::OrOff;
 using spelling::set_in_fault;
 using spelling::Setter;
 
-// The table of all keys. A visitor is called with each key and its member. Wrappers such as OrAuto
-// mark members that can also be set to a word, such as `auto`.
-
-template <class S, class F>
-void visit_scenario(S& s, F&& f) {
-    f("name", s.name);
-    f("service", s.service);
-    f("cluster.servers", s.cluster.servers);
-    f("cluster.clients", s.cluster.clients);
-    f("cluster.locks", s.cluster.locks);
-    f("cluster.sessions", s.cluster.sessions);
-    f("cluster.rude_clients", s.cluster.rude_clients);
-    f("cluster.zones", s.cluster.zones);
-    f("cluster.timer_resolution", s.cluster.timer_resolution);
-    f("cluster.mixed_settings", s.cluster.mixed_settings);
-    f("cluster.shards", s.cluster.shards);
-    f("cluster.group_size", s.cluster.group_size);
-    f("cluster.spares", s.cluster.spares);
-    // When writing a scenario (S is const), omit this key if its value is zero. Older repros lack
-    // the key, and adding it would change their checksums.
-    if (!std::is_const_v<S> || s.cluster.message_cost.ns != 0)
-        f("cluster.message_cost", s.cluster.message_cost);
-    if (!std::is_const_v<S> || s.cluster.age != 0) f("cluster.age", s.cluster.age);
-    f("lease.ttl", s.lease.ttl);
-    f("lease.renew_every", OrAuto{s.lease.renew_every});
-    f("lease.drift_bound", s.lease.drift_bound);
-    f("lease.margin", s.lease.margin);
-    f("lease.checkpoint_every", OrOff{s.lease.checkpoint_every});
-    f("lease.lock_delay", OrOff{s.lease.lock_delay});
-    f("lease.hold_max", OrOff{s.lease.hold_max});
-    f("raft.election_timeout_min", s.raft.election_min);
-    f("raft.election_timeout_max", s.raft.election_max);
-    f("raft.heartbeat", s.raft.heartbeat);
-    f("raft.snapshot_every", s.raft.snapshot_every);
-    f("raft.append_entries", s.raft.append_entries);
-    f("raft.inflight_appends", s.raft.inflight_appends);
-    f("raft.tail_entries", s.raft.tail_entries);
-    f("raft.snapshot_piece", s.raft.snapshot_piece);
-    f("raft.large_table", s.raft.large_table);
-    f("limits.sessions", s.limits.sessions);
-    f("limits.locks_per_session", s.limits.locks_per_session);
-    f("limits.requests_per_session", s.limits.requests_per_session);
-    f("limits.waiters", s.limits.waiters);
-    f("limits.pending", s.limits.pending);
-    f("limits.ended_nonces", s.limits.ended_nonces);
-    f("limits.idle_clients", s.limits.idle_clients);
-    f("resource.kind", s.resource.kind);
-    f("resource.fencing", s.resource.fencing);
-    f("network.server_links", s.network.server_links);
-    f("network.client_links", s.network.client_links);
-    f("network.delay", s.network.delay);
-    f("network.tail_chance", s.network.tail_chance);
-    f("network.tail", s.network.tail);
-    f("network.loss", s.network.loss);
-    f("network.duplicate", s.network.duplicate);
-    f("network.reorder", s.network.reorder);
-    f("network.connection_timeout", s.network.connection_timeout);
-    f("network.per_kib", s.network.per_kib);
-    f("disk.sync", s.disk.sync);
-    f("disk.per_kib", s.disk.per_kib);
-    f("workload.kind", s.workload.kind);
-    f("workload.think", s.workload.think);
-    f("workload.hold", s.workload.hold);
-    f("workload.wait_max", OrForever{s.workload.wait_max});
-    f("workload.mistake", s.workload.mistake);
-    f("workload.request_timeout", OrAuto{s.workload.request_timeout});
-    f("workload.served_within", OrOff{s.workload.served_within});
-    f("workload.period", s.workload.period);
-    f("workload.writes", s.workload.writes);
-    f("workload.drain", s.workload.drain);
-    f("workload.stop_every", s.workload.stop_every);
-    // These are written only if they are set, so that other repros keep their checksums.
-    if (!std::is_const_v<S> || !s.workload.worker.empty()) f("workload.worker", s.workload.worker);
-    if (!std::is_const_v<S> || s.workload.locks_at_once > 0)
-        f("workload.locks_at_once", s.workload.locks_at_once);
-    if (!std::is_const_v<S> || s.workload.must_survive)
-        f("workload.must_survive", s.workload.must_survive);
-    if (!std::is_const_v<S> || s.workload.no_interruptions)
-        f("workload.no_interruptions", s.workload.no_interruptions);
-    if (!std::is_const_v<S> || s.workload.work_within)
-        f("workload.work_within", OrOff{s.workload.work_within});
-    if (!std::is_const_v<S> || s.run.exact_times) f("run.exact_times", s.run.exact_times);
-    f("run.faults_for", s.run.faults_for);
-    f("run.quiet", OrAuto{s.run.quiet});
-    f("run.slack", s.run.slack);
-    f("run.budget", s.run.budget);
-    f("run.wire_codec", s.run.wire_codec);
-    f("run.audits", s.run.audits);
-    f("marks.required", s.required_marks);
+template <class T>
+bool is_set(const T& value) {
+    if constexpr (requires { value.duration; })
+        return value.duration != std::remove_cvref_t<decltype(value.duration)>();
+    else
+        return value != T();
 }
+
+// A visitor is called with each key and its member, as for the rows in key_rows.hpp.
 
 template <class S, class F>
 void visit_swarm(S& s, F&& f) {
@@ -156,8 +73,7 @@ std::optional<std::string> unknown_key(std::string_view key, const std::vector<s
     };
     std::vector<std::string> allowed;
     for (const std::string& known : keys)
-        if (known.find('.') != std::string::npos && table_of(known) == table_of(key))
-            allowed.push_back(known);
+        if (known.contains('.') && table_of(known) == table_of(key)) allowed.push_back(known);
     for (const std::string& known : allowed.empty() ? keys : std::vector<std::string>()) {
         const std::string table(table_of(known));
         if (allowed.empty() || allowed.back() != table) allowed.push_back(table);
@@ -173,7 +89,7 @@ std::optional<std::pair<std::uint64_t, std::string_view>> in_list(std::string_vi
     const std::size_t close = key.find("].");
     std::uint64_t position = 0;
     if (close == std::string_view::npos) return std::nullopt;
-    if (parse(key.substr(list.size() + 1, close - list.size() - 1), position)) return std::nullopt;
+    if (!parse(key.substr(list.size() + 1, close - list.size() - 1), position)) return std::nullopt;
     return std::pair{position, key.substr(close + 2)};
 }
 
@@ -207,10 +123,12 @@ std::optional<std::string> set_expectation(Expectation& expected, Setter& set) {
 
 std::vector<Field> fields(const Scenario& scenario) {
     std::vector<Field> all;
-    const auto add = [&all](const char* key, const auto& v) {
+    const auto add = [&all]<class... Rules>(const char* key, const auto& v, Rules...) {
+        if constexpr ((std::is_same_v<Rules, key_rows::IfSet> || ...))
+            if (!is_set(v)) return;
         all.push_back({key, spelling::shape_of(v), spelling::text_of(v)});
     };
-    visit_scenario(scenario, add);
+    key_rows::visit_all(scenario, add);
     for (const auto& [name, value] : scenario.service_settings)
         all.push_back({"service_settings." + name, Shape::Text, value});
     if (scenario.swarm) visit_swarm(*scenario.swarm, add);
@@ -225,7 +143,7 @@ std::vector<Field> fields(const Scenario& scenario) {
 std::vector<std::string> setting_keys() {
     Setter set{};
     Scenario scenario;
-    visit_scenario(scenario, set);
+    key_rows::visit_all(scenario, [&](const char* name, auto&& to, auto...) { set(name, to); });
     visit_swarm(scenario.swarm.emplace(), set);
     return set.keys;
 }
@@ -238,8 +156,8 @@ bool is_in_known_table(const std::string& key) {
     const auto table_of = [](std::string_view one) {
         return one.substr(0, one.find_first_of(".["));
     };
-    return std::ranges::count(setting_keys(), table_of(key), table_of) > 0 ||
-           std::ranges::count(further_tables, table_of(key)) > 0;
+    return std::ranges::contains(setting_keys(), table_of(key), table_of) ||
+           std::ranges::contains(further_tables, table_of(key));
 }
 
 std::vector<Field> operation_fields(const Operation& operation) {
@@ -324,11 +242,12 @@ std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
         return std::nullopt;
     }
     // Each run sets dozens of keys, and only an error needs the list of all keys.
-    visit_scenario(scenario, [&](std::string_view name, auto&& to) {
+    key_rows::visit_all(scenario, [&](std::string_view name, auto&& to, auto...) {
         if (name == key) set(name.data(), to);
     });
     if (set.found) return set.error;
-    visit_scenario(scenario, [&](const char* name, const auto&) { set.keys.emplace_back(name); });
+    key_rows::visit_all(scenario,
+                        [&](const char* name, auto&&...) { set.keys.emplace_back(name); });
     Swarm swarm = scenario.swarm.value_or(Swarm());
     visit_swarm(swarm, set);
     if (key.starts_with("swarm.") && set.found && !set.error) scenario.swarm = swarm;
@@ -336,7 +255,7 @@ std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
     visit_repro(repro, set);
     if (key.starts_with("repro.") && set.found && !set.error) scenario.repro = repro;
     if (set.found) return set.error;
-    set.keys.insert(set.keys.end(), further_tables.begin(), further_tables.end());
+    set.keys.append_range(further_tables);
     return unknown_key(key, set.keys);
 }
 

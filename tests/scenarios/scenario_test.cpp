@@ -61,7 +61,7 @@ std::string refusal(const std::string& text) {
 template <class T>
 std::string reparsed(const char* text) {
     T value{};
-    if (parse(text, value)) return "refused";
+    if (!parse(text, value)) return "refused";
     return text_of(value);
 }
 
@@ -326,18 +326,18 @@ TEST_CASE("scenario: any key can be set, and a refused setting changes nothing")
     Scenario s =
         load_scenario((root() / "scenarios/catalogue/pause-past-lease.toml").string()).value();
     CHECK(expected_violations(s).empty());
-    REQUIRE(!apply_sets(s, {"resource.fencing=none"}));
+    REQUIRE(apply_sets(s, {"resource.fencing=none"}));
     CHECK(s.resource.fencing == Fencing::None);
     CHECK(resolve(s, 1).expected_violations == std::vector<std::string>{"FENCE-2"});
-    REQUIRE(!apply_sets(s, {"fault[1].for=12s"}));
+    REQUIRE(apply_sets(s, {"fault[1].for=12s"}));
     CHECK(s.faults.front().duration == seconds(12));
-    REQUIRE(!apply_sets(s, {"lease.ttl=2s..5s"}));
-    REQUIRE(!apply_sets(s, {"swarm.kinds=pause,cut"}));
+    REQUIRE(apply_sets(s, {"lease.ttl=2s..5s"}));
+    REQUIRE(apply_sets(s, {"swarm.kinds=pause,cut"}));
     CHECK(s.swarm->kinds.size() == 2);
     for (const Field& field : fields(s)) {
         INFO(field.key);
         Scenario same = s;
-        CHECK(!apply_sets(same, {field.key + "=" + field.value}));
+        CHECK(apply_sets(same, {field.key + "=" + field.value}));
         CHECK(same == s);
     }
     const Scenario before = s;
@@ -346,15 +346,15 @@ TEST_CASE("scenario: any key can be set, and a refused setting changes nothing")
           "fault[1].for=0s", "fault[1].chance=5%", "cluster.servers=0", "cluster.servers=-1",
           "run.quiet=1s", "resource.fencing=maybe", "swarm.kinds=", "fault[1].aim=worker-z"}) {
         INFO(bad);
-        CHECK(apply_sets(s, {bad}));
+        CHECK(!apply_sets(s, {bad}));
         CHECK(s == before);
     }
     // Only the whole must make sense.
     const std::vector<std::string> cron{"workload.kind=cron", "resource.kind=endpoint"};
-    for (const std::string& half : cron) CHECK(apply_sets(s, {half}));
-    CHECK(apply_sets(s, {cron.front(), "run.quiet=1s"}));
+    for (const std::string& half : cron) CHECK(!apply_sets(s, {half}));
+    CHECK(!apply_sets(s, {cron.front(), "run.quiet=1s"}));
     CHECK(s == before);
-    CHECK(!apply_sets(s, cron));
+    CHECK(apply_sets(s, cron));
     CHECK(s.workload.kind == WorkloadKind::Cron);
 }
 
@@ -370,7 +370,8 @@ TEST_CASE("scenario: a whole number may be a range, of which small ones are draw
     CHECK(small < 160);
     CHECK(parsed("[raft]\nsnapshot_every = 7\n").raft.snapshot_every == CountRange{7, 7});
     CHECK(apply_sets(scenario, {"raft.snapshot_every=9..3"})
-              ->message.find("the smaller value first") != std::string::npos);
+              .error()
+              .message.contains("the smaller value first"));
 }
 
 TEST_CASE("scenario: bad files are refused with place, finding and what is allowed") {
@@ -393,22 +394,19 @@ TEST_CASE("scenario: bad files are refused with place, finding and what is allow
 TEST_CASE("scenario: bytes that are not a text are refused before the parser sees them") {
     using namespace std::string_literals;
     CHECK(refusal("a = 1\n[\0]"s) == "t.toml:2: found control character 0x00; expected plain text");
-    CHECK(refusal("\x1b[1m").find("control character 0x1b") != std::string::npos);
+    CHECK(refusal("\x1b[1m").contains("control character 0x1b"));
     for (const char* bad : {"\xff", "\xc0\x80", "\xed\xa0\x80", "\xf5\x80\x80\x80", "\xe2\x82",
                             "\xf4\x90\x80\x80", "# \x80", "\xe0\x80\x80", "\xf0\x80\x80\x80"})
         CHECK(refusal("# line\n"s + bad).find("t.toml:2: byte 0x") == 0);
     CHECK(refusal("# caf\xc3\xa9 \xe2\x82\xac \xf0\x9f\x94\x92\n") == "accepted");
     CHECK(refusal("\xef\xbb\xbf# byte order mark\r\n[cluster]\r\nservers = 3\r\n") == "accepted");
-    CHECK(refusal(std::string(largest_file + 1, '#')).find("262145 bytes") != std::string::npos);
-    CHECK(refusal("a = " + std::string(100'000, '[')).find("nested deeper than 32") !=
-          std::string::npos);
-    CHECK(refusal("a = " + std::string(100'000, '{')).find("nested deeper than 32") !=
-          std::string::npos);
+    CHECK(refusal(std::string(largest_file + 1, '#')).contains("262145 bytes"));
+    CHECK(refusal("a = " + std::string(100'000, '[')).contains("nested deeper than 32"));
+    CHECK(refusal("a = " + std::string(100'000, '{')).contains("nested deeper than 32"));
     std::string dotted = "a";
     for (int i = 0; i < 100'000; ++i) dotted += ".a";
-    CHECK(refusal(dotted + " = 1").find("nested deeper than 32") != std::string::npos);
-    CHECK(refusal("a = [ \"]]]]]\", \"" + std::string(40, '[') + "\" ]").find("nested") ==
-          std::string::npos);
+    CHECK(refusal(dotted + " = 1").contains("nested deeper than 32"));
+    CHECK(!refusal("a = [ \"]]]]]\", \"" + std::string(40, '[') + "\" ]").contains("nested"));
 }
 
 TEST_CASE("scenario: a missing file, a directory and a huge file are refused") {
@@ -426,4 +424,28 @@ TEST_CASE("scenario: names that faults may use are names that exist") {
     CHECK(is_property_id("FENCE-2"));
     for (const char* bad : {"FENCE", "fence-2", "-2", "FENCE-", "FENCE-2a", ""})
         CHECK(!is_property_id(bad));
+}
+
+TEST_CASE("scenario: the reference has the default of each key") {
+    std::ifstream page(root() / "docs/scenario-reference.md");
+    std::vector<std::string> rows;
+    for (std::string line; std::getline(page, line);) {
+        std::erase_if(line, [](char c) { return c == '`' || c == '"'; });
+        rows.push_back(line);
+    }
+    int compared = 0;
+    for (const Field& field : fields(Scenario())) {
+        const std::string start = "| " + field.key + " | ";
+        const auto has = [&](const std::string& text) {
+            return std::ranges::any_of(rows,
+                                       [&](const auto& row) { return row.starts_with(text); });
+        };
+        // These rows describe their values instead.
+        if (!has(start) || field.value.empty() || field.key == "resource.kind") continue;
+        INFO(field.key << " = " << field.value);
+        CHECK((has(start + field.value + " ") || has(start + field.value + ",") ||
+               has(start + field.value + ";")));
+        ++compared;
+    }
+    CHECK(compared > 45);
 }

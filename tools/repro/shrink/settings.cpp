@@ -52,12 +52,10 @@ constexpr Plain plain_settings[] = {
     {"limits as by default", [](Scenario& s, const Scenario& d) { s.limits = d.limits; }},
     {"snapshots as by default",
      [](Scenario& s, const Scenario& d) {
-         s.raft.snapshot_every = d.raft.snapshot_every;
-         s.raft.append_entries = d.raft.append_entries;
-         s.raft.inflight_appends = d.raft.inflight_appends;
-         s.raft.tail_entries = d.raft.tail_entries;
-         s.raft.snapshot_piece = d.raft.snapshot_piece;
-         s.raft.large_table = d.raft.large_table;
+         const scenario::RaftSettings old = std::exchange(s.raft, d.raft);
+         s.raft.election_min = old.election_min;
+         s.raft.election_max = old.election_max;
+         s.raft.heartbeat = old.heartbeat;
      }},
     {"elections as by default",
      [](Scenario& s, const Scenario& d) {
