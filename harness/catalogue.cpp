@@ -58,7 +58,7 @@ Result<scenario::Scenario> from_catalogue(const std::string& name, const Surroun
     if (const CatalogueFile* bound = bound_scenario(name)) return parse(*bound, around);
     std::vector<std::string> names;
     for (const auto& f : embedded_files()) names.emplace_back(f.name);
-    if (name.find("-on-") != std::string::npos)
+    if (name.contains("-on-"))
         for (const auto& f : catalogue_files()) names.emplace_back(f.name);
     std::error_code unreadable;
     const std::string file_of_that_name = name + ".toml";
@@ -131,8 +131,8 @@ bool switches_to_node(const scenario::Scenario& scenario, const std::vector<std:
     return service != scenario.service && rules_of(service).traits.runs_variants;
 }
 
-std::optional<Error> use_variant(scenario::Scenario& scenario, const std::string& source) {
-    if (own_worker(source) != nullptr) return std::nullopt;
+Result<void> use_variant(scenario::Scenario& scenario, const std::string& source) {
+    if (own_worker(source) != nullptr) return {};
     // Without that service, check_service() refuses its usual name.
     const ServiceEntry* service = service_of_variants();
     const std::string node =
@@ -142,25 +142,24 @@ std::optional<Error> use_variant(scenario::Scenario& scenario, const std::string
         return move_to_node(scenario, variant_of(file.text), node, place_in_sources(file));
     }
     const auto keys = scenario::load_settings(source);
-    return keys ? move_to_node(scenario, variant_of(keys.value()), node, source) : keys.error();
+    if (!keys) return keys.error();
+    return move_to_node(scenario, variant_of(keys.value()), node, source);
 }
 
 /// Checks the names that only this program knows: its services, properties and marks.
-std::optional<scenario::Objection> check_program(const scenario::Scenario& scenario) {
-    auto objection = check_service(scenario);
-    return objection ? objection : check_names(scenario);
+scenario::Checked check_program(const scenario::Scenario& scenario) {
+    auto checked = check_service(scenario);
+    return checked ? check_names(scenario) : checked;
 }
 
 /// Returns the error that `check_program` finds in the scenario. If the scenario's file causes the
 /// error, the error gives the place in the file.
-std::optional<Error> objection_to(const scenario::Scenario& scenario,
-                                  const std::string& name_or_path,
-                                  const std::vector<std::string>& sets) {
-    const auto objection = check_program(scenario);
-    if (!objection) return std::nullopt;
-    const bool other_service = std::any_of(sets.begin(), sets.end(), [](const std::string& set) {
-        return set.starts_with("service=");
-    });
+Result<void> check_in_program(const scenario::Scenario& scenario, const std::string& name_or_path,
+                              const std::vector<std::string>& sets) {
+    const auto checked = check_program(scenario);
+    if (checked) return {};
+    const bool other_service = std::ranges::any_of(
+        sets, [](const std::string& set) { return set.starts_with("service="); });
     if (!other_service) {
         // Load the file again to get the line number of the error. load() does not adjust the
         // default number of servers to the service, so adjust it here. Otherwise an error about
@@ -176,19 +175,18 @@ std::optional<Error> objection_to(const scenario::Scenario& scenario,
         const auto in_file =
             load(name_or_path,
                  {default_service(),
-                  objection->key == "cluster.servers" ? check_program : with_fitting_servers});
+                  checked.error().key == "cluster.servers" ? check_program : with_fitting_servers});
         if (!in_file && !is_replaced(key_of(in_file.error()), sets)) return in_file.error();
     }
-    return scenario::about_sets(sets, *objection);
+    return scenario::about_sets(sets, checked.error());
 }
 
 /// Refuses a request for fencing if the lock has no tokens: a resource could not check anything.
 /// Without such a request, the resource checks none. Repros list every setting, so they are exempt.
-std::optional<Error> refuse_fencing(const scenario::Scenario& scenario,
-                                    const std::string& name_or_path,
-                                    const std::vector<std::string>& sets) {
+Result<void> refuse_fencing(const scenario::Scenario& scenario, const std::string& name_or_path,
+                            const std::vector<std::string>& sets) {
     const ServiceEntry* service = find_service(scenario.service);
-    if (service == nullptr || service->face.gives_tokens) return std::nullopt;
+    if (service == nullptr || service->face.gives_tokens) return {};
     const std::string message = fmt::format(
         "resource.fencing: service {} has no fencing tokens that a resource could check; expected "
         "\"none\", or no such setting",
@@ -197,13 +195,13 @@ std::optional<Error> refuse_fencing(const scenario::Scenario& scenario,
         if (set.starts_with("resource.fencing=") && !set.ends_with("=none"))
             return Error{"--set " + message, ""};
     if (!is_scenario_path(name_or_path) || scenario.repro || is_replaced("resource.fencing", sets))
-        return std::nullopt;
+        return {};
     const auto keys = scenario::load_settings(name_or_path);
-    if (!keys) return std::nullopt;
+    if (!keys) return {};
     for (const scenario::Setting& key : keys.value())
         if (key.field.key == "resource.fencing" && key.field.value != "none")
             return Error{message, name_or_path, key.line};
-    return std::nullopt;
+    return {};
 }
 
 /// Returns the setting that the scenario lacks for a mark or property, whatever a seed draws.
@@ -302,10 +300,10 @@ std::optional<scenario::Scenario> swarm_for_mixed(const std::string& name) {
 Result<scenario::Scenario> load_mixed(scenario::Scenario scenario, const std::string& name,
                                       const std::vector<std::string>& sets) {
     make_mixed(scenario, name);
-    if (auto error = scenario::apply_sets(scenario, sets)) return *std::move(error);
+    if (const auto done = scenario::apply_sets(scenario, sets); !done) return done.error();
     world::name_base(scenario);
-    if (const auto objection = check_program(scenario))
-        return Error{fmt::format("{}: {}", scenario.name, objection->message), {}};
+    if (const auto checked = check_program(scenario); !checked)
+        return Error{fmt::format("{}: {}", scenario.name, checked.error().message), {}};
     return scenario;
 }
 
@@ -332,7 +330,7 @@ std::vector<CatalogueFile> catalogue_files() {
             scenario.value().service != default_service())
             continue;
         // Keep a file that cannot be parsed, so that its error is reported.
-        if (!scenario || !check_service(scenario.value())) fitting.push_back(file);
+        if (!scenario || check_service(scenario.value())) fitting.push_back(file);
         if (scenario && scenario.value().service == catalogue_service() &&
             service_of_variants() != nullptr && variant_of(file.text).cannot.empty())
             fitting.push_back({file.folder, name_of_variant(file), file.text});
@@ -352,31 +350,34 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     scenario::Scenario& scenario = loaded.value();
     const Duration length_of_file = scenario.run.faults_for;
     if (source != name_or_path || switches_to_node(scenario, sets))
-        if (auto error = use_variant(scenario, source)) return *std::move(error);
+        if (const auto done = use_variant(scenario, source); !done) return done.error();
     if (source != name_or_path) scenario.name = name_or_path;
     fit_to_worker(scenario, scenario.workload.worker.empty() ? find_file(source) : nullptr, sets);
     const scenario::Scenario as_written = scenario;
     const bool has_own_length =
         !sets.empty() && (scenario.run.faults_for != length_of_file || states_length(source));
-    if (auto error = sets.empty() || is_set_by_user("run.faults_for", source, sets)
-                         ? scenario::apply_sets(scenario, sets)
-                         : scenario::apply_sets_with_room(
-                               scenario, sets,
-                               has_own_length ? scenario.run.faults_for
-                                              : scenario::RunSettings().faults_for)) {
+    if (const auto done = sets.empty() || is_set_by_user("run.faults_for", source, sets)
+                              ? scenario::apply_sets(scenario, sets)
+                              : scenario::apply_sets_with_room(
+                                    scenario, sets,
+                                    has_own_length ? scenario.run.faults_for
+                                                   : scenario::RunSettings().faults_for);
+        !done) {
         // The file's own error has a line.
         const bool is_of_file = refusal && !is_replaced(key_of(*refusal), sets) &&
-                                error->message.find(key_of(*refusal) + ": ") != std::string::npos;
-        return is_of_file ? *refusal : *error;
+                                done.error().message.contains(key_of(*refusal) + ": ");
+        return is_of_file ? *refusal : done.error();
     }
     const auto is_in_file = [&](std::string_view key) { return is_set_by_user(key, source, {}); };
-    if (auto error = adopt_common_keys(scenario, sets, is_in_file)) return *std::move(error);
+    if (const auto done = adopt_common_keys(scenario, sets, is_in_file); !done) return done.error();
     fit_servers(scenario, source, sets);
     rules_of(scenario.service).complete(scenario, [&](std::string_view key) {
         return is_set_by_user(key, source, sets);
     });
-    if (auto error = objection_to(scenario, source, sets)) return *std::move(error);
-    if (auto error = refuse_fencing(scenario, source, sets)) return *std::move(error);
+    if (const auto checked = check_in_program(scenario, source, sets); !checked)
+        return checked.error();
+    if (const auto checked = refuse_fencing(scenario, source, sets); !checked)
+        return checked.error();
     // The catalogue demands marks and shares only of the service for which a scenario was written.
     if (!is_scenario_path(source) && scenario.workload.worker.empty()) {
         const auto original = load(source, {catalogue_service(), nullptr});

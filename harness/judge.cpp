@@ -38,10 +38,10 @@ std::string all_codes() {
 }  // namespace
 
 bool Demands::expects(PropertyId id) const {
-    return std::find(violated.begin(), violated.end(), id) != violated.end();
+    return std::ranges::contains(violated, id);
 }
 
-std::optional<scenario::Objection> check_names(const scenario::Scenario& scenario) {
+scenario::Checked check_names(const scenario::Scenario& scenario) {
     const auto no_property = [](std::string key, const std::string& code) {
         return scenario::Objection{
             std::move(key), fmt::format("found \"{}\"; the properties are {}", code, all_codes())};
@@ -62,19 +62,19 @@ std::optional<scenario::Objection> check_names(const scenario::Scenario& scenari
             "marks.required", fmt::format("found \"{}\"{} `lockstep list marks` prints all marks",
                                           mark, scenario::did_you_mean(mark, names))};
     }
-    return std::nullopt;
+    return {};
 }
 
 Result<Demands> demands_of(const scenario::Scenario& scenario, std::uint64_t seed) {
-    if (const auto objection = check_names(scenario))
-        return Error{
-            fmt::format("scenario {}: {}: {}", scenario.name, objection->key, objection->message),
-            {}};
+    if (const auto checked = check_names(scenario); !checked)
+        return Error{fmt::format("scenario {}: {}: {}", scenario.name, checked.error().key,
+                                 checked.error().message),
+                     {}};
     Demands demands;
     const auto known = [](const std::string& code) { return *properties::property_of(code); };
     const scenario::Resolved resolved = harness::resolve(scenario, seed);
     for (const auto& code : resolved.expected_to_hold)
-        if (std::ranges::count(demands.held, known(code)) == 0) demands.held.push_back(known(code));
+        if (!std::ranges::contains(demands.held, known(code))) demands.held.push_back(known(code));
     for (const auto& code : resolved.expected_violations)
         if (!demands.expects(known(code))) demands.violated.push_back(known(code));
     for (const auto& [code, share] : scenario.minimum_share)

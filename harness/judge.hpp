@@ -33,7 +33,7 @@ struct Demands {
 };
 
 /// Checks that the properties and marks that the scenario names exist.
-std::optional<scenario::Objection> check_names(const scenario::Scenario& scenario);
+scenario::Checked check_names(const scenario::Scenario& scenario);
 
 /// Returns what the scenario states, which is enough to judge one run. The error names a property
 /// or mark that does not exist.

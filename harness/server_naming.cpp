@@ -20,7 +20,7 @@ public:
 
     void operator()(std::string& name) const {
         const std::size_t bare = name.starts_with('!') ? 1 : 0;
-        const auto found = std::find(before_.begin(), before_.end(), name.substr(bare));
+        const auto found = std::ranges::find(before_, name.substr(bare));
         if (found != before_.end())
             name.replace(bare, std::string::npos,
                          after_[static_cast<std::size_t>(found - before_.begin())]);
@@ -69,7 +69,7 @@ bool can_name_server(const std::string& name) {
     const bool is_number =
         name.size() > 1 && name.front() == 'n' &&
         std::all_of(name.begin() + 1, name.end(), [](char c) { return c >= '0' && c <= '9'; });
-    return !is_number && std::find(taken.begin(), taken.end(), first) == taken.end() &&
+    return !is_number && !std::ranges::contains(taken, first) &&
            scenario::aim_of(name).by == sim::Aim::By::Process;
 }
 

@@ -76,7 +76,7 @@ std::string free_name(std::string name) {
 }
 
 bool is_plain(std::string_view name) {
-    return !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
+    return !name.empty() && std::ranges::all_of(name, [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
     });
 }
@@ -102,11 +102,9 @@ constexpr std::array<const char*, 1> leader_events{"became-leader"};
 
 std::vector<std::string> reported_events(const ServiceEntry& service) {
     std::vector<std::string> all(client_events.begin(), client_events.end());
-    all.insert(all.end(), resource_events.begin(), resource_events.end());
-    if (service.face.reports_grants)
-        all.insert(all.end(), grant_events.begin(), grant_events.end());
-    if (service.face.reports_leaders)
-        all.insert(all.end(), leader_events.begin(), leader_events.end());
+    all.append_range(resource_events);
+    if (service.face.reports_grants) all.append_range(grant_events);
+    if (service.face.reports_leaders) all.append_range(leader_events);
     return all;
 }
 
@@ -178,15 +176,14 @@ void check_face(const ServiceEntry& entry) {
 Words all_messages(const ServiceEntry& service) {
     scenario::Vocabulary names = message_names(service);
     Words all = std::move(names.between_servers);
-    all.insert(all.end(), names.from_clients.begin(), names.from_clients.end());
-    all.insert(all.end(), names.to_clients.begin(), names.to_clients.end());
+    all.append_range(names.from_clients);
+    all.append_range(names.to_clients);
     return all;
 }
 
 /// Returns an error if the service cannot work with the scenario's number of servers. If seeds draw
 /// this number, checks all that they can draw.
-std::optional<scenario::Objection> check_size(const ServiceEntry& service,
-                                              const scenario::Scenario& scenario) {
+scenario::Checked check_size(const ServiceEntry& service, const scenario::Scenario& scenario) {
     const std::uint32_t least = service.face.least_servers;
     const std::uint32_t most =
         scenario.cluster.group_size > 0 ? scenario::limits::all_servers : service.face.most_servers;
@@ -194,36 +191,33 @@ std::optional<scenario::Objection> check_size(const ServiceEntry& service,
                               : most == scenario::limits::servers
                                   ? fmt::format("at least {}", least)
                                   : fmt::format("{} to {}", least, most);
-    const auto check = [&](const std::string& key,
-                           const std::string& found) -> std::optional<scenario::Objection> {
+    const auto check = [&](const std::string& key, const std::string& found) -> scenario::Checked {
         scenario::CountRange range;
-        if (scenario::parse(found, range) || (range.min >= least && range.max <= most))
-            return std::nullopt;
+        if (!scenario::parse(found, range) || (range.min >= least && range.max <= most)) return {};
         return scenario::Objection{
             key, fmt::format("found {}; the service {} needs {}", found, service.name, needs)};
     };
     for (const scenario::Choice& choice : scenario.draws) {
         if (choice.key != "cluster.servers") continue;
         for (const std::string& value : choice.values)
-            if (auto wrong = check("draw.cluster.servers", value)) return wrong;
-        return std::nullopt;
+            if (auto checked = check("draw.cluster.servers", value); !checked) return checked;
+        return {};
     }
     return check("cluster.servers", std::to_string(scenario.cluster.servers));
 }
 
 /// Only Lockstep's own services and workers are built for fleets.
-std::optional<scenario::Objection> check_fleet(const ServiceEntry& service,
-                                               const scenario::Scenario& scenario) {
+scenario::Checked check_fleet(const ServiceEntry& service, const scenario::Scenario& scenario) {
     const bool has_worker = !scenario.workload.worker.empty();
     if (scenario::may_be_own_service(service.name) && service.rules->traits.runs_core &&
         !has_worker)
-        return std::nullopt;
+        return {};
     const auto drawn = std::ranges::find(scenario.draws, "cluster.clients", &scenario::Choice::key);
     const bool is_drawn = drawn != scenario.draws.end();
     for (const std::string& found :
          is_drawn ? drawn->values : Words{std::to_string(scenario.cluster.clients)}) {
         scenario::CountRange range;
-        if (scenario::parse(found, range) || range.max <= scenario::limits::clients) continue;
+        if (!scenario::parse(found, range) || range.max <= scenario::limits::clients) continue;
         return scenario::Objection{
             is_drawn ? "draw.cluster.clients" : "cluster.clients",
             fmt::format("found {}; {} has at most {} clients. For more workers, set "
@@ -232,12 +226,12 @@ std::optional<scenario::Objection> check_fleet(const ServiceEntry& service,
                         has_worker ? "a run of your own worker" : "the service " + service.name,
                         scenario::limits::clients)};
     }
-    return std::nullopt;
+    return {};
 }
 
 /// Checks each value that [draw] lists for a setting of the service, and both ends of a range.
-std::optional<scenario::Objection> check_drawn_settings(const ServiceEntry& service,
-                                                        const scenario::Scenario& scenario) {
+scenario::Checked check_drawn_settings(const ServiceEntry& service,
+                                       const scenario::Scenario& scenario) {
     constexpr std::string_view table = "service_settings.";
     for (const scenario::Choice& choice : scenario.draws) {
         if (!choice.key.starts_with(table)) continue;
@@ -247,51 +241,49 @@ std::optional<scenario::Objection> check_drawn_settings(const ServiceEntry& serv
             const std::string last = dots == std::string::npos ? value : value.substr(dots + 2);
             if (auto wrong = world::check_settings({{name, value.substr(0, dots)}, {name, last}},
                                                    service.face.settings))
-                return {{"draw." + choice.key, std::move(wrong->message)}};
+                return scenario::Objection{"draw." + choice.key, std::move(wrong->message)};
         }
     }
-    return std::nullopt;
+    return {};
 }
 
 /// A condition with a value that the service cannot have would never be met.
-std::optional<scenario::Objection> check_conditions(const ServiceEntry& service,
-                                                    const scenario::Scenario& scenario) {
+scenario::Checked check_conditions(const ServiceEntry& service,
+                                   const scenario::Scenario& scenario) {
     for (std::size_t i = 0; i < scenario.expect.size(); ++i) {
         const scenario::Expectation& expected = scenario.expect[i];
         if (!expected.when_key.starts_with("service_settings.")) continue;
         scenario::Scenario wanted = scenario;
         (void)scenario::set_value(wanted, expected.when_key, expected.when_value);
         if (auto wrong = world::check_settings(wanted.service_settings, service.face.settings))
-            return {
-                {fmt::format("expect[{}].when", i + 1), expected.when_key + ": " + wrong->message}};
+            return scenario::Objection{fmt::format("expect[{}].when", i + 1),
+                                       expected.when_key + ": " + wrong->message};
     }
-    return std::nullopt;
+    return {};
 }
 
 /// Validates the services and workers that the scenario lists under [draw]. scenario::check cannot
 /// do this, because it does not know which services and workers the program has.
-std::optional<scenario::Objection> check_drawn_names(const scenario::Scenario& scenario) {
+scenario::Checked check_drawn_names(const scenario::Scenario& scenario) {
     for (const scenario::Choice& choice : scenario.draws) {
         if (choice.key != "service" && choice.key != "workload.worker") continue;
         for (const std::string& value : choice.values) {
             scenario::Scenario drawn = scenario;
             std::erase(drawn.draws, choice);
             (void)scenario::set_value(drawn, choice.key, value);
-            if (auto wrong = check_service(drawn)) {
-                if (wrong->key == choice.key) wrong->key.insert(0, "draw.");
-                return wrong;
+            if (auto checked = check_service(drawn); !checked) {
+                if (checked.error().key == choice.key) checked.error().key.insert(0, "draw.");
+                return checked;
             }
         }
     }
-    return std::nullopt;
+    return {};
 }
 
 /// scenario::check knows services only by their names. So it takes a user's service for Lockstep's
 /// own if it has the same name, and accepts settings that this service would ignore.
-std::optional<scenario::Objection> check_namesake(const ServiceEntry& service,
-                                                  const scenario::Scenario& scenario) {
-    if (service.rules->traits.runs_core || !scenario::may_be_own_service(service.name))
-        return std::nullopt;
+scenario::Checked check_namesake(const ServiceEntry& service, const scenario::Scenario& scenario) {
+    if (service.rules->traits.runs_core || !scenario::may_be_own_service(service.name)) return {};
     scenario::Scenario renamed = scenario;
     renamed.service = "added";
     return scenario::check(renamed);
@@ -305,14 +297,14 @@ std::vector<scenario::Scenario> drawn_clusters(const scenario::Scenario& scenari
     std::vector<std::string> notes;
     for (const scenario::Choice& choice : scenario.draws) {
         if (!choice.key.starts_with("cluster.") && choice.key != "resource.kind") continue;
-        if (scenario::check(scenario)) break;
+        if (!scenario::check(scenario)) break;
         scenario::Scenario one = scenario::choose(scenario, 1, notes);
         all.push_back(one);
         for (const std::string& value : choice.values) {
             const std::size_t dots = value.find("..");
             for (const std::string& end :
                  {value.substr(0, dots), value.substr(dots == std::string::npos ? 0 : dots + 2)})
-                if (!scenario::set_value(one, choice.key, end) && !scenario::check(one))
+                if (!scenario::set_value(one, choice.key, end) && scenario::check(one))
                     all.push_back(one);
         }
     }
@@ -325,7 +317,7 @@ public:
     FaultCheck(const ServiceEntry& service, const scenario::Scenario& scenario, std::string key)
         : service_(service), scenario_(scenario), key_(std::move(key)) {}
 
-    std::optional<scenario::Objection> check(const sim::Fault& fault) {
+    scenario::Checked check(const sim::Fault& fault) {
         if (fault.aim.by == sim::Aim::By::Role) role(fault.aim.name, ".aim");
         for (const std::string& aimed : scenario::split(fault.aim.name)) process(aimed, ".aim");
         for (const std::string& peer : fault.peers) {
@@ -342,7 +334,7 @@ public:
             if (where && where->by == sim::Aim::By::Role) role(where->name, ".when.at");
             if (where) process(where->name, ".when.at");
         }
-        return objection_;
+        return checked_;
     }
 
 private:
@@ -365,21 +357,21 @@ private:
         for (const Words& names :
              {servers_of(one), scenario::client_names(one), scenario::resource_names(one),
               scenario::rude_names(one), operated ? Words{"operator"} : Words()}) {
-            if (std::ranges::find(names, name) != names.end()) return;
+            if (std::ranges::contains(names, name)) return;
             if (names.size() > 1)
                 all.push_back(names.front() + " to " + names.back());
             else
-                all.insert(all.end(), names.begin(), names.end());
+                all.append_range(names);
         }
         const Words numbered = scenario::server_names(one);
-        if (std::ranges::find(numbered, name) == numbered.end())
+        if (!std::ranges::contains(numbered, name))
             object(where, fmt::format("found \"{}\"; {}the processes of this scenario are {}", name,
                                       when, joined(all)));
     }
     void role(const std::string& name, const char* where) {
         const Words& roles = service_.face.roles;
         if (!std::ranges::contains(scenario::role_names, name) ||
-            std::find(roles.begin(), roles.end(), name) != roles.end())
+            std::ranges::contains(roles, name))
             return;
         object(where, fmt::format("found \"{}\"; the roles of service {} are {}", name,
                                   service_.name, roles.empty() ? "none" : joined(roles)));
@@ -393,19 +385,18 @@ private:
         if (scenario_.repro) return;  // patterns of a swarm wait for any event, with any service
         if (bound_raft(service_.name) != nullptr) return;
         const auto all = reported_events(service_);
-        if (!service_.rules->traits.promises_progress &&
-            std::find(all.begin(), all.end(), name) == all.end())
+        if (!service_.rules->traits.promises_progress && !std::ranges::contains(all, name))
             object(".when.event", fmt::format("found \"{}\"; the events of service {} are {}", name,
                                               service_.name, joined(all)));
     }
     void object(const char* where, std::string message) {
-        if (!objection_) objection_ = scenario::Objection{key_ + where, std::move(message)};
+        if (checked_) checked_ = scenario::Objection{key_ + where, std::move(message)};
     }
 
     const ServiceEntry& service_;
     const scenario::Scenario& scenario_;
     const std::string key_;
-    std::optional<scenario::Objection> objection_;
+    scenario::Checked checked_;
 };
 
 /// A swarm draws faults of up to two leases. If a takeover needs longer than that, they could never
@@ -470,7 +461,7 @@ std::unique_ptr<world::Service> make_service(const scenario::Resolved& settings,
     return service;
 }
 
-std::optional<scenario::Objection> check_service(const scenario::Scenario& scenario) {
+scenario::Checked check_service(const scenario::Scenario& scenario) {
     const ServiceEntry* entry = find_service(scenario.service);
     if (entry == nullptr) {
         if (const auto call = this_program().on_unknown_service) call();
@@ -482,21 +473,22 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     }
     if (auto wrong = world::check_settings(scenario.service_settings, entry->face.settings))
         return scenario::Objection{"service_settings." + wrong->key, std::move(wrong->message)};
-    if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
-    if (auto wrong = check_conditions(*entry, scenario)) return wrong;
-    if (auto wrong = check_drawn_names(scenario)) return wrong;
-    if (auto wrong = entry->rules->check(scenario)) return wrong;
-    if (auto wrong = check_worker(scenario)) return wrong;
-    if (auto wrong = check_size(*entry, scenario)) return wrong;
-    if (auto wrong = check_fleet(*entry, scenario)) return wrong;
-    if (auto wrong = check_namesake(*entry, scenario)) return wrong;
+    if (auto checked = check_drawn_settings(*entry, scenario); !checked) return checked;
+    if (auto checked = check_conditions(*entry, scenario); !checked) return checked;
+    if (auto checked = check_drawn_names(scenario); !checked) return checked;
+    if (auto checked = entry->rules->check(scenario); !checked) return checked;
+    if (auto checked = check_worker(scenario); !checked) return checked;
+    if (auto checked = check_size(*entry, scenario); !checked) return checked;
+    if (auto checked = check_fleet(*entry, scenario); !checked) return checked;
+    if (auto checked = check_namesake(*entry, scenario); !checked) return checked;
     if (const BoundRaft* bound = bound_raft(entry->name))
-        if (auto wrong = bound->check(scenario)) return wrong;
+        if (auto checked = bound->check(scenario); !checked) return checked;
     for (std::size_t i = 0; i < scenario.faults.size(); ++i)
-        if (auto wrong = FaultCheck(*entry, scenario, fmt::format("fault[{}]", i + 1))
-                             .check(scenario.faults[i]))
-            return wrong;
-    return std::nullopt;
+        if (auto checked = FaultCheck(*entry, scenario, fmt::format("fault[{}]", i + 1))
+                               .check(scenario.faults[i]);
+            !checked)
+            return checked;
+    return {};
 }
 
 std::uint16_t message_kind(const ServiceEntry& service, std::string_view name) {
@@ -519,7 +511,7 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
     // on it.
     const auto add = [](Words& to, const auto& more) {
         for (const char* name : more)
-            if (std::find(to.begin(), to.end(), name) == to.end()) to.push_back(name);
+            if (!std::ranges::contains(to, name)) to.push_back(name);
     };
     add(names.from_clients, resource_requests);
     add(names.to_clients, resource_replies);
@@ -595,7 +587,7 @@ const EngineKind& engine_of(std::string_view service) {
 }
 
 void add_built_in(world::BuiltInService service, const EngineKind* engine) {
-    if (std::ranges::count(registry(), service.name, &ServiceEntry::built_in_as) > 0) return;
+    if (std::ranges::contains(registry(), service.name, &ServiceEntry::built_in_as)) return;
     std::string name = free_name(service.name);
     registry().insert(first_added(), entry_of(std::move(name), std::move(service), engine));
 }

@@ -85,7 +85,7 @@ std::unique_ptr<world::Service> make_service(const scenario::Resolved& settings,
 /// Checks the parts of a scenario that depend on this program's services: the service must exist
 /// and must have the settings, messages and roles that the scenario names. Call this after
 /// scenario::check.
-std::optional<scenario::Objection> check_service(const scenario::Scenario& scenario);
+scenario::Checked check_service(const scenario::Scenario& scenario);
 
 /// Returns the number of a message kind, for triggers and aims. Knows the service's messages and
 /// those of resources, which every service has. Returns zero if there is no such kind.

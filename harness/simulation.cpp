@@ -119,7 +119,7 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
             return std::nullopt;
         case sim::Trigger::On::Disk: {
             const auto& all = scenario::disk_operations;
-            const auto found = std::find(all.begin(), all.end(), name);
+            const auto found = std::ranges::find(all, name);
             if (found == all.end()) return std::nullopt;
             return static_cast<std::uint32_t>(found - all.begin());
         }
@@ -324,8 +324,8 @@ properties::Setup Simulation::setup() const {
     const world::ServiceFace& face = find_service(settings_.service)->face;
     setup.judges_ends = face.reports_grants;
     setup.shares_leases = face.has_sessions;
-    setup.tail_entries = settings_.tail_entries;
-    setup.large_table = settings_.large_table;
+    setup.tail_entries = settings_.raft.tail_entries;
+    setup.large_table = settings_.raft.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr;
     setup.client_delay = limits.notice;
     setup.vote_time = scenario::CallTimes(settings_).round();
@@ -337,7 +337,7 @@ properties::Setup Simulation::setup() const {
     setup.entry_time =
         ((settings_.server_link.delay.max + settings_.disk.sync_max) * 2 + overtaken +
          settings_.longest_queue()) /
-            static_cast<std::int64_t>(std::max<std::uint64_t>(1, settings_.append_entries)) +
+            static_cast<std::int64_t>(std::max<std::uint64_t>(1, settings_.raft.append_entries)) +
         setup.entry_bytes_time;
     const auto duplicates = [](const sim::LinkModel& link) {
         return Ppm{link.mode == sim::LinkMode::Datagram ? link.duplicate_ppm : 0};

@@ -116,9 +116,8 @@ void FaultInjector::watch(std::size_t fault, bool on) {
 
 /// True if any fault of the plan has such a trigger, at any time of the run.
 bool FaultInjector::wants(Trigger::On on) const {
-    return std::any_of(plan_.begin(), plan_.end(), [on](const Fault& fault) {
-        return fault.trigger && fault.trigger->on == on;
-    });
+    return std::ranges::any_of(
+        plan_, [on](const Fault& fault) { return fault.trigger && fault.trigger->on == on; });
 }
 
 void FaultInjector::met(Trigger::On on, ProcessId process, std::uint32_t number) {
@@ -202,7 +201,7 @@ std::vector<ProcessId> FaultInjector::peers_of(const Fault& fault, ProcessId tar
             in[has_role->value] = to;
     };
     const auto excludes = [](const std::string& peer) { return peer.starts_with('!'); };
-    if (std::all_of(fault.peers.begin(), fault.peers.end(), excludes)) set("others", true);
+    if (std::ranges::all_of(fault.peers, excludes)) set("others", true);
     for (const std::string& peer : fault.peers)
         if (!excludes(peer)) set(peer, true);
     for (const std::string& peer : fault.peers)
@@ -217,7 +216,7 @@ std::vector<ProcessId> FaultInjector::peers_of(const Fault& fault, ProcessId tar
 /// True if the fault excludes a role from its peers, such as `!leader`, and no process has this
 /// role yet.
 bool FaultInjector::lacks_excluded(const Fault& fault) const {
-    return std::any_of(fault.peers.begin(), fault.peers.end(), [this](std::string_view peer) {
+    return std::ranges::any_of(fault.peers, [this](std::string_view peer) {
         if (!peer.starts_with('!')) return false;
         peer.remove_prefix(1);
         return peer != "others" && members(peer).empty() && !find(peer) && !roles_.resolve(peer);
@@ -249,7 +248,7 @@ bool FaultInjector::try_start(std::size_t fault) {
         const auto leader = roles_.resolve("leader");
         if (!leader) return false;
         for (const auto& [zone, names] : groups_)
-            if (std::ranges::count(names, world_.process(*leader).name()) > 0)
+            if (std::ranges::contains(names, world_.process(*leader).name()))
                 state.peers = members(zone);
     } else if (what.aim.by == Aim::By::Group) {
         state.peers = members(what.aim.name);
@@ -285,8 +284,8 @@ bool FaultInjector::harmless(std::size_t fault) const {
     if (what.kind != FaultKind::DiskRot) return false;
     const Disk& disk = world_.process(*state.target).disk();
     const auto files = disk.files();
-    return std::none_of(files.begin(), files.end(),
-                        [&disk](const auto& file) { return disk.durable_size(file) > 0; });
+    return std::ranges::none_of(files,
+                                [&disk](const auto& file) { return disk.durable_size(file) > 0; });
 }
 
 void FaultInjector::roles_changed() {

@@ -8,7 +8,7 @@ namespace {
 bool are_on_one_side(const Fault& one, const Fault& other) {
     if (one.kind != other.kind || one.start != other.start || one.aim == other.aim) return false;
     const auto spares = [](const Fault& fault, const Aim& aim) {
-        return std::ranges::count(fault.peers, "!" + aim.name) > 0 ||
+        return std::ranges::contains(fault.peers, "!" + aim.name) ||
                (aim.name.starts_with("worker-") && std::ranges::contains(fault.peers, "!clients"));
     };
     if (!spares(one, other.aim) || !spares(other, one.aim)) return false;

@@ -134,7 +134,7 @@ void Network::forget_drop(std::uint64_t order) {
 }
 
 bool Network::drop_asked(const Envelope& message) {
-    const auto drop = std::find_if(drops_.begin(), drops_.end(), [&message](const Drop& d) {
+    const auto drop = std::ranges::find_if(drops_, [&message](const Drop& d) {
         return d.kind == message.payload.kind() && (!d.from || d.from == message.from) &&
                (!d.to || d.to == message.to);
     });

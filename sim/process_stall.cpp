@@ -212,7 +212,7 @@ void Process::interleave() {
         else if (item.what != Item::What::Fiber)
             key = first_link_source + item.link;
         const auto same = [key](const Source& source) { return source.key == key; };
-        auto source = std::find_if(sources.begin(), sources.end(), same);
+        auto source = std::ranges::find_if(sources, same);
         if (source == sources.end()) source = sources.insert(source, Source{key, {}});
         source->items.push_back(item);
         ++left;
@@ -237,7 +237,7 @@ void Process::interleave() {
         }
         backlog_.push_back(source->items[source->taken++]);
     }
-    backlog_.insert(backlog_.end(), stopped_still.begin(), stopped_still.end());
+    backlog_.append_range(stopped_still);
 }
 
 }  // namespace lockstep::sim

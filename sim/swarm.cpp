@@ -247,13 +247,13 @@ void Dimension::drifts(FaultPlan& plan, std::uint64_t count) {
         const std::int64_t ppm = extreme ? most : drawn_ppm;
         fault.ppm = is_slow ? -ppm : ppm;
         if (!lasts || ppm == 0) continue;
-        const bool free = std::none_of(drawn.begin(), drawn.end(), [&](const Fault& other) {
+        const bool free = std::ranges::none_of(drawn, [&](const Fault& other) {
             return other.aim == fault.aim && other.start <= fault.start + fault.duration &&
                    fault.start <= other.start + other.duration;
         });
         if (free) drawn.push_back(fault);
     }
-    plan.insert(plan.end(), drawn.begin(), drawn.end());
+    plan.append_range(drawn);
 }
 
 SwarmPlan draw_swarm(const SwarmInput& input) {
@@ -261,9 +261,7 @@ SwarmPlan draw_swarm(const SwarmInput& input) {
     SwarmPlan plan;
     for (std::size_t i = 0; i < fault_kinds; ++i) {
         const auto kind = static_cast<FaultKind>(i);
-        const bool allowed =
-            input.kinds.empty() ||
-            std::find(input.kinds.begin(), input.kinds.end(), kind) != input.kinds.end();
+        const bool allowed = input.kinds.empty() || std::ranges::contains(input.kinds, kind);
         if (allowed) Dimension(input, kind).draw(plan);
     }
     return plan;

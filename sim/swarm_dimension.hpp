@@ -34,9 +34,7 @@ private:
     }
     Aim process(const std::string& name) { return {Aim::By::Process, name}; }
     /// True if the service reports who has this role. Not every service reports a leader.
-    bool has_role(std::string_view role) const {
-        return std::find(in_.roles.begin(), in_.roles.end(), role) != in_.roles.end();
-    }
+    bool has_role(std::string_view role) const { return std::ranges::contains(in_.roles, role); }
     Aim anybody();
     Aim someone(bool servers_mostly);
     Aim owner_of_disk();

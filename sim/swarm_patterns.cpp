@@ -270,8 +270,7 @@ private:
     Aim server() { return {Aim::By::Process, pick(in_.servers)}; }
     Aim client() { return {Aim::By::Process, pick(in_.clients)}; }
     Aim leader() {
-        return std::ranges::count(in_.roles, "leader") > 0 ? Aim{Aim::By::Role, "leader"}
-                                                           : server();
+        return std::ranges::contains(in_.roles, "leader") ? Aim{Aim::By::Role, "leader"} : server();
     }
 
     /// Returns a fault that takes a process away in whole or in part, without its times.
@@ -294,7 +293,7 @@ private:
 
     void add(Fault fault, Duration duration) {
         fault.duration = std::min(duration, in_.to - fault.start);
-        const bool allowed = in_.kinds.empty() || std::ranges::count(in_.kinds, fault.kind) > 0;
+        const bool allowed = in_.kinds.empty() || std::ranges::contains(in_.kinds, fault.kind);
         if (allowed && fault.duration.ns > 0) plan_.push_back(std::move(fault));
     }
 
@@ -313,7 +312,7 @@ SwarmPlan thinned_swarm(const SwarmInput& input) {
     thinned.kinds.clear();
     for (std::size_t i = 0; i < fault_kinds; ++i) {
         const auto kind = static_cast<FaultKind>(i);
-        if (rng.chance(share) && (input.kinds.empty() || std::ranges::count(input.kinds, kind) > 0))
+        if (rng.chance(share) && (input.kinds.empty() || std::ranges::contains(input.kinds, kind)))
             thinned.kinds.push_back(kind);
     }
     return thinned.kinds.empty() ? SwarmPlan() : draw_swarm(thinned);
@@ -346,7 +345,7 @@ SwarmPlan draw_patterns(const SwarmInput& input, const Rhythm& rhythm) {
     SwarmPlan plan = thinned_swarm(before);
     const auto add = [&](const char* name, const FaultPlan& faults) {
         if (faults.empty()) return;
-        plan.faults.insert(plan.faults.end(), faults.begin(), faults.end());
+        plan.faults.append_range(faults);
         plan.dimensions.push_back(fmt::format("{}: {} planned", name, faults.size()));
     };
     for (const Named& named : patterns) {

@@ -242,8 +242,8 @@ void World::thaw_clock(ProcessId p) {
 
 void World::reseed_from(SimTime when, std::uint64_t salt) {
     LOCKSTEP_ASSERT(when >= now_, "when={} now={}", when.ns, now_.ns);
-    const auto after = std::find_if(reseeds_.begin(), reseeds_.end(),
-                                    [when](const Reseed& other) { return other.when > when; });
+    const auto after =
+        std::ranges::find_if(reseeds_, [when](const Reseed& other) { return other.when > when; });
     reseeds_.insert(after, {when, salt});
     apply_reseeds(now_);
 }

@@ -1,8 +1,8 @@
 #pragma once
 
+#include <expected>
 #include <string>
 #include <utility>
-#include <variant>
 
 namespace lockstep {
 
@@ -13,29 +13,17 @@ struct Error {
     std::string file;
     int line = 0;
     int column = 0;
+
+    /// Lets a function write `return Error{...}`, without std::unexpected.
+    template <class T>
+    operator std::expected<T, Error>() const {  // NOLINT(google-explicit-constructor)
+        return std::unexpected(*this);
+    }
 };
 
 /// A value, or the error that explains why there is none. Use it only for input from outside, such
 /// as files and arguments. A server that refuses a request sends a reply, not an Error.
 template <class T>
-class [[nodiscard]] Result {
-public:
-    Result(T value)
-        : state_(std::in_place_index<0>, std::move(value)) {
-    }  // NOLINT(google-explicit-constructor)
-    Result(Error error)
-        : state_(std::in_place_index<1>, std::move(error)) {
-    }  // NOLINT(google-explicit-constructor)
-
-    bool ok() const { return state_.index() == 0; }
-    explicit operator bool() const { return ok(); }
-    T& value() & { return std::get<0>(state_); }
-    const T& value() const& { return std::get<0>(state_); }
-    T&& value() && { return std::get<0>(std::move(state_)); }
-    const Error& error() const { return std::get<1>(state_); }
-
-private:
-    std::variant<T, Error> state_;
-};
+using Result = std::expected<T, Error>;
 
 }  // namespace lockstep

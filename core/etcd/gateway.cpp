@@ -217,7 +217,7 @@ void read_entries(const Json& range, Response& response) {
 }
 
 bool is_complete(const Response& response, const Request& request) {
-    return std::ranges::count(response.entries, Revision{0}, &Entry::created) == 0 &&
+    return !std::ranges::contains(response.entries, Revision{0}, &Entry::created) &&
            (request.kind != Kind::Create || !response.has_created || !response.entries.empty()) &&
            (request.kind != Kind::Grant || response.lease != 0) &&
            (request.kind != Kind::Login ||

@@ -54,7 +54,7 @@ void Translator::on_closing(Task& task, const Response& response, LocalTime now)
         task.listed = {response.keys.begin(), response.keys.end()};
     } else if (task.listed.empty()) {
         std::erase_if(places_, [&](const auto& item) {
-            return std::ranges::count(task.request.keys, item.second.key) > 0;
+            return std::ranges::contains(task.request.keys, item.second.key);
         });
         return close_session(task, now);
     }

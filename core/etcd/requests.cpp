@@ -145,8 +145,7 @@ bool Translator::splits(Task& task, const Response& response, LocalTime now) {
         if (!task.merged)
             task.merged = response;
         else
-            task.merged->entries.insert(task.merged->entries.end(), response.entries.begin(),
-                                        response.entries.end());
+            task.merged->entries.append_range(response.entries);
         task.parts.pop_back();
         if (task.parts.empty()) return false;
     }

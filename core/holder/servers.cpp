@@ -110,7 +110,7 @@ void Servers::on_failure(std::size_t server) {
 void Servers::hear_of(const std::vector<std::string>& members) {
     for (const std::string& address : members) {
         if (!learns_ || address.empty() ||
-            std::ranges::count(entries_, address, &Entry::address) > 0)
+            std::ranges::contains(entries_, address, &Entry::address))
             continue;
         const auto free = std::ranges::find(entries_, "", &Entry::address);
         if (free != entries_.end())
@@ -125,8 +125,7 @@ void Servers::learn(const std::vector<std::string>& members) {
     hear_of(members);
     ++listings_;
     for (Entry& entry : entries_) {
-        const bool listed =
-            !entry.address.empty() && std::ranges::count(members, entry.address) > 0;
+        const bool listed = !entry.address.empty() && std::ranges::contains(members, entry.address);
         if (listed) entry.left = 0;
         if (std::exchange(entry.is_listed, listed) && !listed) entry.left = listings_;
     }

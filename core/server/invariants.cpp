@@ -31,7 +31,7 @@ void Server::check_invariants() const {
     for (const auto& [waiter, client] : lead.routes) {
         std::vector<RequestSeq> waits;
         table_.waits(waiter.first, waits);
-        LOCKSTEP_ASSERT(std::ranges::count(waits, waiter.second) > 0,
+        LOCKSTEP_ASSERT(std::ranges::contains(waits, waiter.second),
                         "the leader keeps a route for a finished acquire of session {}",
                         waiter.first);
     }

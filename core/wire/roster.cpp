@@ -18,7 +18,7 @@ std::optional<Roster> decode_roster(const Blob& bytes) {
     Reader in(bytes.bytes());
     Roster roster{in.id<LogIndex>(), {}};
     for (std::size_t left = in.count(); left > 0; --left) roster.servers.push_back(in.id<NodeId>());
-    if (!in.done() || roster.servers.empty() || std::ranges::count(roster.servers, NodeId()) > 0)
+    if (!in.done() || roster.servers.empty() || std::ranges::contains(roster.servers, NodeId()))
         return std::nullopt;
     return roster;
 }

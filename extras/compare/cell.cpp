@@ -25,8 +25,8 @@ bool is_liveness(PropertyId id) {
 bool had_trouble(const harness::Outcome& outcome, bool random_faults) {
     const auto started = [](const harness::FaultCount& fault) { return fault.started > 0; };
     const auto& faults = outcome.faults;
-    return faults.empty() || (random_faults ? std::any_of(faults.begin(), faults.end(), started)
-                                            : std::all_of(faults.begin(), faults.end(), started));
+    return faults.empty() || (random_faults ? std::ranges::any_of(faults, started)
+                                            : std::ranges::all_of(faults, started));
 }
 
 }  // namespace
@@ -94,7 +94,7 @@ CellRun run_for_cell(const scenario::Scenario& scenario, std::uint64_t seed) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);
     // While all servers are without power, or random faults go on, no service can promise a holder.
     const bool blackout =
-        std::ranges::count(settings.plan, sim::FaultKind::RestartAll, &sim::Fault::kind) > 0;
+        std::ranges::contains(settings.plan, sim::FaultKind::RestartAll, &sim::Fault::kind);
     Vacancy vacancy(settings.servers.size(), blackout || scenario.swarm.has_value());
     harness::RunOptions options;
     options.observer = &vacancy;

@@ -11,7 +11,7 @@ namespace lockstep::compare {
 namespace {
 
 std::string title_of(std::string name) {
-    std::replace(name.begin(), name.end(), '-', ' ');
+    std::ranges::replace(name, '-', ' ');
     return name;
 }
 
@@ -35,12 +35,12 @@ std::optional<std::string> impossible(const Column& column, const Row& row) {
     auto loaded = harness::load_scenario(column.scenario, {});
     if (!loaded) return std::nullopt;  // columns_of has refused it
     scenario::Scenario& scenario = loaded.value();
-    if (scenario::apply_sets(scenario, row.needs)) return std::nullopt;
+    if (!scenario::apply_sets(scenario, row.needs)) return std::nullopt;
     scenario.service = row.service;
     scenario.service_settings.clear();
-    const auto objection = harness::check_service(scenario);
-    if (!objection || !objection->key.starts_with("fault[")) return std::nullopt;
-    return objection->message;
+    const auto checked = harness::check_service(scenario);
+    if (checked || !checked.error().key.starts_with("fault[")) return std::nullopt;
+    return checked.error().message;
 }
 
 }  // namespace lockstep::compare

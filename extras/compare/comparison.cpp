@@ -57,7 +57,7 @@ Result<Comparison> prepare(const Question& question) {
 }
 
 bool Comparison::with_costs() const {
-    return only_queues() || std::any_of(columns.begin(), columns.end(), [](const Column& column) {
+    return only_queues() || std::ranges::any_of(columns, [](const Column& column) {
                return column.scenario == calm_scenario;
            });
 }

@@ -78,8 +78,7 @@ Duration Costs::normal_vacancy(const Experiment& experiment) const {
     if (experiment.trouble() != nullptr && experiment.trouble()->needs_no_takeover)
         return std::max(scale.takeover - scale.lease / 2, seconds(5));
     if (scale.lease != crash.lease.ttl.max) return scale.takeover * 2;
-    const std::int64_t longest =
-        crashes.empty() ? 0 : *std::max_element(crashes.begin(), crashes.end());
+    const std::int64_t longest = crashes.empty() ? 0 : *std::ranges::max_element(crashes);
     return std::max(Duration{longest}, crash.lease.ttl.max) * 2;
 }
 
@@ -118,17 +117,18 @@ Result<Costs> costs_of(const Row& row, const std::vector<std::string>& sets,
     auto alone = load(calm_scenario, together(row.lease_sets(sets), {"cluster.clients=1"}));
     if (!alone) return alone.error();
     costs.alone_scenario = std::move(alone).value();
-    const auto add = [&](std::uint32_t length, const std::vector<std::string>& changes) {
+    const auto add = [&](std::uint32_t length,
+                         const std::vector<std::string>& changes) -> Result<void> {
         auto queue = load(calm_scenario, changes);
-        if (!queue) return std::optional(queue.error());
+        if (!queue) return queue.error();
         costs.queues.push_back({length, std::move(queue).value(), {}});
-        return std::optional<Error>();
+        return {};
     };
     if (waiters.empty())
         for (const std::uint32_t length : usual_queues)
-            if (auto error = add(length, queue_of(length))) return *error;
+            if (const auto added = add(length, queue_of(length)); !added) return added.error();
     for (const std::uint32_t length : waiters) {
-        if (auto error = add(length, steady_queue_of(length))) return *error;
+        if (const auto added = add(length, steady_queue_of(length)); !added) return added.error();
         Queue& queue = costs.queues.back();
         queue.waiters = queue.scenario.cluster.clients * queue.scenario.cluster.sessions - 1;
     }

@@ -17,8 +17,8 @@ void Effort::add(const Effort& other) {
     if (other.idle) idle = std::min(idle.value_or(*other.idle), *other.idle);
     releases += other.releases;
     woken += other.woken;
-    acquires.insert(acquires.end(), other.acquires.begin(), other.acquires.end());
-    hand_overs.insert(hand_overs.end(), other.hand_overs.begin(), other.hand_overs.end());
+    acquires.append_range(other.acquires);
+    hand_overs.append_range(other.hand_overs);
 }
 
 double Effort::woken_per_release() const {

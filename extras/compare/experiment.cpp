@@ -32,7 +32,7 @@ std::string key_of(const std::string& set) {
 Duration longest_in(const std::string& set) {
     Duration longest;
     for (const std::string& value : scenario::split(set.substr(set.find('=') + 1)))
-        if (scenario::DurationRange range; !scenario::parse(value, range))
+        if (scenario::DurationRange range; scenario::parse(value, range))
             longest = std::max(longest, range.max);
     return longest;
 }
@@ -100,7 +100,7 @@ std::optional<Experiment> Experiment::with(const std::vector<std::string>& sets,
                                            std::optional<Strength> limit) const {
     const scenario::Scenario before = at(strongest_);
     scenario::Scenario after = before;
-    if (scenario::apply_sets(after, sets) || harness::check_service(after) || after == before)
+    if (!scenario::apply_sets(after, sets) || !harness::check_service(after) || after == before)
         return std::nullopt;
     Experiment changed = *this;
     changed.user_sets_ = together(user_sets_, sets);
@@ -139,8 +139,8 @@ std::vector<std::string> Experiment::sets_at(Strength strength) const {
 
 scenario::Scenario Experiment::at(Strength strength) const {
     scenario::Scenario scenario = as_written_;
-    const auto error = scenario::apply_sets(scenario, sets_at(strength));
-    LOCKSTEP_ASSERT(!error, "{}", error.value_or(Error{}).message);
+    const auto applied = scenario::apply_sets(scenario, sets_at(strength));
+    LOCKSTEP_ASSERT(applied.has_value(), "{}", applied.error().message);
     return scenario;
 }
 
@@ -149,15 +149,15 @@ std::vector<std::string> service_sets(const std::vector<std::string>& sets) {
         "cluster.servers=", "lease.", "raft.", "limits.", "network.", "disk.", "service_settings."};
     std::vector<std::string> found;
     std::copy_if(sets.begin(), sets.end(), std::back_inserter(found), [&](const std::string& set) {
-        return std::any_of(kept.begin(), kept.end(),
-                           [&](std::string_view key) { return set.starts_with(key); });
+        return std::ranges::any_of(kept,
+                                   [&](std::string_view key) { return set.starts_with(key); });
     });
     return found;
 }
 
 std::vector<std::string> together(std::vector<std::string> all,
                                   const std::vector<std::string>& more) {
-    all.insert(all.end(), more.begin(), more.end());
+    all.append_range(more);
     return all;
 }
 

@@ -25,13 +25,12 @@ std::vector<Meaning> legend_of(const Comparison& comparison) {
     }};
     std::vector<Meaning> found;
     for (const Meaning& meaning : all)
-        if (std::any_of(comparison.trials.begin(), comparison.trials.end(),
-                        [&](const Trial& trial) { return word_of(trial) == meaning.word; }))
+        if (std::ranges::any_of(comparison.trials,
+                                [&](const Trial& trial) { return word_of(trial) == meaning.word; }))
             found.push_back(meaning);
     const auto any_figure = [&](std::string_view part) {
-        return std::ranges::any_of(comparison.trials, [&](const Trial& trial) {
-            return figure_of(trial).find(part) != std::string::npos;
-        });
+        return std::ranges::any_of(
+            comparison.trials, [&](const Trial& trial) { return figure_of(trial).contains(part); });
     };
     constexpr std::array<Meaning, 4> figures{{
         {"from", "the weakest fault that did this harm; the search begins at 10 ms or 0.01%",

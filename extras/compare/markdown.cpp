@@ -71,7 +71,7 @@ std::string costs(const Comparison& comparison) {
         "\n## What a lock costs\n\n" + table.explanation + "\n\n" + markdown_head(heads);
     for (std::size_t r = 0; r < comparison.rows.size(); ++r) {
         std::vector<std::string> cells{name_of(comparison.rows[r])};
-        cells.insert(cells.end(), table.rows[r].begin(), table.rows[r].end());
+        cells.append_range(table.rows[r]);
         out += markdown_row(cells);
     }
     return out;

@@ -28,7 +28,7 @@ std::vector<FaultKind> kinds_with(std::initializer_list<sim::FaultEffect> effect
     std::vector<FaultKind> kinds;
     for (std::size_t i = 0; i < sim::fault_kinds; ++i) {
         const auto kind = static_cast<FaultKind>(i);
-        if (std::ranges::count(effects, sim::effect_of(kind)) > 0) kinds.push_back(kind);
+        if (std::ranges::contains(effects, sim::effect_of(kind))) kinds.push_back(kind);
     }
     return kinds;
 }
@@ -86,7 +86,7 @@ std::vector<Remedy> all_remedies() {
          {"keepalive=10s", "network.connection_timeout=5s", "careful_client=true"},
          true}};
     std::vector<Remedy> all = client_remedies();
-    all.insert(all.end(), of_servers.begin(), of_servers.end());
+    all.append_range(of_servers);
     return all;
 }
 
@@ -139,7 +139,7 @@ bool is_promising(const Repair& repair, const Trial& trial) {
     samples.reserve(enough);
     for (const auto& [harm, point] : trial.points) samples.push_back(point);
     const auto& harmful = trial.cell.harm(trial.cell.worst().value_or(Harm::Stuck)).samples;
-    samples.insert(samples.end(), harmful.begin(), harmful.end());
+    samples.append_range(harmful);
     std::erase_if(samples,
                   [&](const Sample& s) { return s.strength > repair.experiment.strongest(); });
     samples.resize(std::min(samples.size(), enough));

@@ -83,12 +83,11 @@ Settings servers_for(const harness::ServiceEntry& service) {
 }
 
 std::vector<Row> rows_of(const harness::ServiceEntry& service) {
-    const auto found = std::find_if(table().begin(), table().end(), [&](const ServiceRows& r) {
-        return r.service == service.built_in_as;
-    });
+    const auto found = std::ranges::find_if(
+        table(), [&](const ServiceRows& r) { return r.service == service.built_in_as; });
     Settings needs = servers_for(service);
     if (found == table().end()) return {{service.name, needs, {}}};
-    needs.insert(needs.end(), found->needs.begin(), found->needs.end());
+    needs.append_range(found->needs);
     std::vector<Row> rows;
     Row row{service.name, needs, {}, found->client, found->system, found->lease};
     if (const systems::System* system = found->system) {
@@ -103,14 +102,13 @@ std::vector<Row> rows_of(const harness::ServiceEntry& service) {
 }  // namespace
 
 std::string full_setting(const std::string& change) {
-    return change.substr(0, change.find('=')).find('.') == std::string::npos
-               ? "service_settings." + change
-               : change;
+    return !change.substr(0, change.find('=')).contains('.') ? "service_settings." + change
+                                                             : change;
 }
 
 std::vector<std::string> Row::sets() const {
     std::vector<std::string> all{"service=" + service};
-    all.insert(all.end(), needs.begin(), needs.end());
+    all.append_range(needs);
     for (const std::string& change : changes) all.push_back(full_setting(change));
     return all;
 }
@@ -135,7 +133,7 @@ Result<std::vector<Row>> rows_of(const std::vector<std::string>& services) {
             return Error{fmt::format("no service is called '{}'; expected {}{}", service,
                                      joined(known), scenario::did_you_mean(service, known)),
                          {}};
-        if (services.empty() && std::ranges::count(only_by_name, entry->built_in_as) > 0) continue;
+        if (services.empty() && std::ranges::contains(only_by_name, entry->built_in_as)) continue;
         for (Row& row : rows_of(*entry)) rows.push_back(std::move(row));
     }
     return rows;

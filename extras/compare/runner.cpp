@@ -244,7 +244,7 @@ private:
         total.total += one.total;
         total.elapsed += one.elapsed;
         total.interrupted = one.interrupted;
-        total.given_up.insert(total.given_up.end(), one.given_up.begin(), one.given_up.end());
+        total.given_up.append_range(one.given_up);
     }
 
     Comparison& comparison_;

@@ -85,8 +85,9 @@ bool write_story(const Comparison& comparison, std::size_t position, const Story
             page.command = harness::repeat_command({kept.value(), {}, true}, seed);
         }
     }
-    return !posix::write_whole(file.string() + ".html",
-                               repro::timeline_html(outcome, settings, page));
+    return posix::write_whole(file.string() + ".html",
+                              repro::timeline_html(outcome, settings, page))
+        .has_value();
 }
 
 }  // namespace

@@ -39,8 +39,7 @@ public:
     Story(const Tracks::Result& tracks, const Evidence& evidence, sim::SimTime at)
         : tracks_(tracks), log_(tracks.outcome.log) {
         for (std::size_t i = 0; i < log_.size(); ++i)
-            if (std::ranges::find(evidence.lines, tracks.lines[i]) != evidence.lines.end())
-                places_.insert(i);
+            if (std::ranges::contains(evidence.lines, tracks.lines[i])) places_.insert(i);
         const std::set<std::size_t> shown = places_;
         for (const std::size_t place : shown)
             if (kind(place) != "grant-told") look_back(place);

@@ -32,7 +32,7 @@ public:
     void fit(scenario::Resolved& settings, const scenario::Scenario& from) const override {
         if (system_ == nullptr || system_ == &systems::kubernetes) return;  // it has `retry_period`
         const bool is_drawn =
-            std::ranges::count(from.draws, "lease.renew_every", &scenario::Choice::key) > 0;
+            std::ranges::contains(from.draws, "lease.renew_every", &scenario::Choice::key);
         if (!from.lease.renew_every && !is_drawn && !kv::careful_client.in(settings))
             settings.renew_every = system_->renew_every.of(settings.ttl);
     }

@@ -41,8 +41,7 @@ world::ServiceFace face_of(const Binding& binding) {
     for (const std::string& name : binding.library.messages)
         face.messages.push_back({name, kind++, Way::BetweenServers});
     face.settings = {pre_vote, transfer_every, transfer_from, change_every, least_voters};
-    face.settings.insert(face.settings.end(), binding.library.settings.begin(),
-                         binding.library.settings.end());
+    face.settings.append_range(binding.library.settings);
     face.has_sessions = true;
     return face;
 }
@@ -87,8 +86,7 @@ bool uses(const scenario::Scenario& scenario, std::string_view key, std::string_
 }
 
 /// Refuses what the kit or the library would ignore.
-std::optional<scenario::Objection> check_scenario(const Library& library,
-                                                  const scenario::Scenario& scenario) {
+scenario::Checked check_scenario(const Library& library, const scenario::Scenario& scenario) {
     const auto refuse = [&](std::string key, const char* why) {
         return scenario::Objection{std::move(key), fmt::format("leave it out, because {}", why)};
     };
@@ -107,12 +105,12 @@ std::optional<scenario::Objection> check_scenario(const Library& library,
         changes = changes || !transfers;
     }
     constexpr const char* key = "service_settings.change_every";
-    if (!uses(scenario, key, "0s")) return std::nullopt;
+    if (!uses(scenario, key, "0s")) return {};
     if (!library.changes_members) return refuse(key, no_changes);
     if (changes) return refuse(key, "it could undo the operations that change the members");
     if (!uses(scenario, "cluster.spares", "0") && !scenario.repro)
         return scenario::Objection{key, "needs a spare server; set cluster.spares = 1"};
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace

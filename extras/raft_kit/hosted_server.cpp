@@ -26,8 +26,8 @@ Config config_of(Run& run, const sim::Process& process) {
             settings.election_max,
             settings.heartbeat,
             settings.snapshot_every,
-            settings.tail_entries,
-            settings.append_entries,
+            settings.raft.tail_entries,
+            settings.raft.append_entries,
             run.binding.library.pre_vote && pre_vote.in(settings)};
 }
 

@@ -50,7 +50,7 @@ bool is_users_demand(const scenario::Resolved& settings, PropertyId id) {
     using enum PropertyId;
     const bool has_slack = id == Avail1 || id == Live2 || id == Live3 || id == Live4 || id == Lock5;
     return (has_slack && settings.slack < scenario::RunSettings().slack) ||
-           std::ranges::count(settings.expected_violations, properties::code_of(id)) > 0;
+           std::ranges::contains(settings.expected_violations, properties::code_of(id));
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ std::string why_no_successor(const scenario::Scenario& scenario) {
         has_groups ? scenario.cluster.group_size : scenario.cluster.servers;
     const bool votes = uses_key(find_service(scenario.service)->face, "raft.election_timeout_min");
     if (voters > (votes ? 2U : 1U) || scenario::spares_of(scenario) > 0 ||
-        std::ranges::count(scenario.draws, "cluster.servers", &scenario::Choice::key) > 0)
+        std::ranges::contains(scenario.draws, "cluster.servers", &scenario::Choice::key))
         return "";
     return fmt::format("{}. Set cluster.{} to at least 3",
                        voters == 1 ? "there is only one" : "one of two is no majority",

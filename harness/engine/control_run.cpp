@@ -34,7 +34,7 @@ std::set<std::size_t, std::greater<>> faults_that_broke(
 }  // namespace
 
 bool ControlRun::lacks_failure_of(std::optional<properties::PropertyId> id) const {
-    return id && std::ranges::count(lacks, *id, &properties::Report::id) > 0;
+    return id && std::ranges::contains(lacks, *id, &properties::Report::id);
 }
 
 bool may_need_control(const scenario::Scenario& scenario, std::uint64_t seed) {

@@ -90,8 +90,8 @@ std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, 
     const bool at_step = where == "decisive" && decisive;
     Duration time;
     // Stories print times without a unit.
-    if (!at_violation && !at_step && scenario::parse(where, time) &&
-        scenario::parse(where + "s", time))
+    if (!at_violation && !at_step && !scenario::parse(where, time) &&
+        !scenario::parse(where + "s", time))
         return fmt::format(
             "found \"{}\"; expected {}`violation`, or a simulated time such as 12.5s",
             text::printable(where), decisive ? "`decisive`, " : "");

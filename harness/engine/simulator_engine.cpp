@@ -21,7 +21,7 @@ namespace {
 /// True if this seed drew a wait that is too short for a grant. Its workers are idle on purpose.
 bool draws_hasty_workers(const scenario::Scenario& scenario, const scenario::Resolved& settings) {
     return gives_up_too_soon(settings) &&
-           std::ranges::count(scenario.draws, "workload.wait_max", &scenario::Choice::key) > 0;
+           std::ranges::contains(scenario.draws, "workload.wait_max", &scenario::Choice::key);
 }
 
 RunOptions with_observer(RunOptions options, world::Observer& observer) {

@@ -81,7 +81,7 @@ private:
 
     void pass_on(Lane& lane, bool over_holes) {
         while (!enough_) {
-            while (std::ranges::find(lane.skipped, lane.next) != lane.skipped.end()) ++lane.next;
+            while (std::ranges::contains(lane.skipped, lane.next)) ++lane.next;
             const auto first = lane.waiting.begin();
             if (first == lane.waiting.end() || (first->first != lane.next && !over_holes)) return;
             auto& [subject, result] = first->second;
@@ -278,8 +278,8 @@ private:
     bool enough() const { return order_.enough() || (plan_.enough && !result_.given_up.empty()); }
     bool out_of_time() const { return plan_.budget.count() > 0 && elapsed() >= plan_.budget; }
     bool all_idle() const {
-        return std::all_of(workers_.begin(), workers_.end(),
-                           [](const auto& w) { return w == nullptr || w->idle(); });
+        return std::ranges::all_of(workers_,
+                                   [](const auto& w) { return w == nullptr || w->idle(); });
     }
 
     /// Runs in a fresh worker. The run gets a child, so that the worker survives a crash and can

@@ -141,8 +141,8 @@ Result<ExploreStore::Opened> ExploreStore::open(const std::string& directory,
     ExploreStore& store = *opened.store;
     store.path_ = (std::filesystem::path(directory) / "results").string();
     store.subjects_ = identity.scenarios.size();
-    if (auto error = store.lock(directory)) return *std::move(error);
-    if (auto error = store.begin(identity, about, opened)) return *std::move(error);
+    if (const auto done = store.lock(directory); !done) return done.error();
+    if (const auto done = store.begin(identity, about, opened); !done) return done.error();
     return opened;
 }
 
@@ -151,7 +151,7 @@ ExploreStore::~ExploreStore() {
     if (lock_ >= 0) ::close(lock_);
 }
 
-std::optional<Error> ExploreStore::lock(const std::string& directory) {
+Result<void> ExploreStore::lock(const std::string& directory) {
     const auto path = std::filesystem::path(directory) / "lock";
     lock_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (lock_ < 0) return cannot(path.string(), "cannot be created", errno);
@@ -173,11 +173,11 @@ std::optional<Error> ExploreStore::lock(const std::string& directory) {
                                  other.l_pid),
                      directory};
     }
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> ExploreStore::begin(const ExplorationIdentity& identity,
-                                         std::span<const std::byte> about, Opened& opened) {
+Result<void> ExploreStore::begin(const ExplorationIdentity& identity,
+                                 std::span<const std::byte> about, Opened& opened) {
     const std::string text = identity.text();
     file_ = ::open(path_.c_str(), O_RDWR | O_CLOEXEC);
     if (file_ < 0 && errno != ENOENT) return cannot(path_, "cannot be opened", errno);
@@ -212,7 +212,7 @@ std::optional<Error> ExploreStore::begin(const ExplorationIdentity& identity,
             if (::ftruncate(file_, static_cast<off_t>(end_)) != 0)
                 return cannot(path_, "cannot be written", errno);
             end_ = first;
-            return std::nullopt;
+            return {};
         }
     }
     ::close(file_);
@@ -228,8 +228,8 @@ std::optional<Error> ExploreStore::begin(const ExplorationIdentity& identity,
     return start_anew(text, about);
 }
 
-std::optional<Error> ExploreStore::start_anew(const std::string& identity,
-                                              std::span<const std::byte> about) {
+Result<void> ExploreStore::start_anew(const std::string& identity,
+                                      std::span<const std::byte> about) {
     file_ = ::open(path_.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (file_ < 0) return cannot(path_, "cannot be created", errno);
     salt_ = 0;
@@ -242,7 +242,7 @@ std::optional<Error> ExploreStore::start_anew(const std::string& identity,
         body_.raw(about);
         written = written && append(body_.bytes());
     }
-    if (written && ::fdatasync(file_) == 0) return std::nullopt;
+    if (written && ::fdatasync(file_) == 0) return {};
     const int why = errno;
     ::unlink(path_.c_str());
     return cannot(path_, "cannot be written", why);

@@ -101,10 +101,10 @@ public:
 
 private:
     ExploreStore() = default;
-    std::optional<Error> lock(const std::string& directory);
-    std::optional<Error> begin(const ExplorationIdentity& identity,
-                               std::span<const std::byte> about, Opened& opened);
-    std::optional<Error> start_anew(const std::string& identity, std::span<const std::byte> about);
+    Result<void> lock(const std::string& directory);
+    Result<void> begin(const ExplorationIdentity& identity, std::span<const std::byte> about,
+                       Opened& opened);
+    Result<void> start_anew(const std::string& identity, std::span<const std::byte> about);
     bool append(std::span<const std::byte> body);
     void keep_body();
     void sync();

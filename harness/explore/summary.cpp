@@ -297,8 +297,7 @@ void encode_summary(const RunResult& outcome, Writer& out) {
     for (const auto& report : outcome.reports) put(out, report);
     // Omit marks that were not reached. Most runs reach few marks, and an exploration stores a
     // summary of each run.
-    out.varint(static_cast<std::uint64_t>(
-        std::count_if(outcome.marks.begin(), outcome.marks.end(), was_reached)));
+    out.varint(static_cast<std::uint64_t>(std::ranges::count_if(outcome.marks, was_reached)));
     for (const auto& mark : outcome.marks) {
         if (!was_reached(mark)) continue;
         out.text(mark.mark);

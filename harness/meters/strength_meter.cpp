@@ -187,10 +187,10 @@ void StrengthMeter::client_falls_silent(const world::Stamp& stamp, std::uint32_t
         if (begun.affects(wait.client) && fault.duration >= settings_.ttl) other_test_ = true;
     // Check the fault's target as well as `holders_`. A client is missing from `holders_` until it
     // learns of its grant, but a fault aimed at "holder" can hit the client before that.
-    begun.of_holder = fault.aim.name == "holder" ||
-                      std::any_of(holders_.begin(), holders_.end(), [&](const auto& lock) {
-                          return begun.affects(lock.second.client);
-                      });
+    begun.of_holder =
+        fault.aim.name == "holder" || std::ranges::any_of(holders_, [&](const auto& lock) {
+            return begun.affects(lock.second.client);
+        });
     silences_[position] = begun;
     FlatMap<sim::ProcessId, bool> silent;
     for (const auto& [other, silence] : silences_) silent[silence.process] = true;
@@ -212,7 +212,7 @@ void StrengthMeter::ended(sim::SimTime now, std::uint32_t position) {
 }
 
 void StrengthMeter::service_returns(sim::SimTime now, const Outage& outage) {
-    const bool outlasted = std::any_of(holders_.begin(), holders_.end(), [&](const auto& lock) {
+    const bool outlasted = std::ranges::any_of(holders_, [&](const auto& lock) {
         return lock.second.since <= outage.since + grant_in_flight;
     });
     if (outlasted || outage.masked) other_test_ = true;
@@ -221,8 +221,8 @@ void StrengthMeter::service_returns(sim::SimTime now, const Outage& outage) {
 }
 
 bool StrengthMeter::is_silent(sim::ProcessId process) const {
-    return std::any_of(silences_.begin(), silences_.end(),
-                       [&](const auto& fault) { return fault.second.affects(process); });
+    return std::ranges::any_of(silences_,
+                               [&](const auto& fault) { return fault.second.affects(process); });
 }
 
 void StrengthMeter::report(Exercise& exercise) const {

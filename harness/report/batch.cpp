@@ -72,8 +72,8 @@ std::string scenario_table(const SettledBatch& batch, const text::Printing& how,
     add_row({heading("scenario"), heading("runs"), heading("as expected"), heading("failed"),
              heading("steps"), heading("simulated"), heading("marks"), heading("faults")});
     all = all || batch.tallies.size() <= scenarios_shown;
-    if (!all && std::none_of(batch.tallies.begin(), batch.tallies.end(),
-                             [&](const Tally& tally) { return stands_out(batch, tally); }))
+    if (!all && std::ranges::none_of(batch.tallies,
+                                     [&](const Tally& tally) { return stands_out(batch, tally); }))
         return "";
     std::size_t inconclusive = 0;
     for (const Tally& tally : batch.tallies) {

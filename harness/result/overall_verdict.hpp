@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-/// Each command that judges simulated runs collects its findings in a Verdict. The worst finding
-/// decides.
+/// Each command that judges simulated runs collects its findings in an OverallVerdict. The worst
+/// finding decides.
 namespace lockstep::harness {
 
 /// From the best to the worst.
@@ -27,7 +27,7 @@ enum class ExitCode : std::uint8_t {
 };
 ExitCode exit_code(Status status);
 
-class Verdict {
+class OverallVerdict {
 public:
     void add(Status status, std::string text, std::string fingerprint = "");
     void add_each(Status status, const std::vector<std::string>& texts);

@@ -18,7 +18,7 @@ struct BoundRaft {
     std::vector<properties::PropertyId> checked;
     std::vector<CatalogueFile> scenarios;  ///< in place of the catalogue
     bool transfers = false;
-    std::function<std::optional<scenario::Objection>(const scenario::Scenario&)> check;
+    std::function<scenario::Checked(const scenario::Scenario&)> check;
 
     bool checks(properties::PropertyId id) const;
     /// Removes the drawn operations that the library cannot carry out.

@@ -25,7 +25,7 @@ bool is_in_sets(const std::vector<std::string>& sets, const std::string& key) {
 }
 
 bool is_drawn_key(const Scenario& scenario, const std::string& key) {
-    return std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
+    return std::ranges::contains(scenario.draws, key, &scenario::Choice::key);
 }
 
 /// Returns the keys that are drawn, or that differ from their defaults.
@@ -130,10 +130,10 @@ bool uses_key(const world::ServiceFace& face, std::string_view key) {
                                [&](const std::string& own) { return own == key || own == table; });
 }
 
-std::optional<Error> adopt_common_keys(Scenario& scenario, const std::vector<std::string>& sets,
-                                       const std::function<bool(std::string_view)>& is_in_file) {
+Result<void> adopt_common_keys(Scenario& scenario, const std::vector<std::string>& sets,
+                               const std::function<bool(std::string_view)>& is_in_file) {
     const ServiceEntry* service = find_service(scenario.service);
-    if (service == nullptr) return std::nullopt;
+    if (service == nullptr) return {};
     for (const auto& [key, setting] : service->face.aliases) {
         const std::string own = std::string(own_table) + setting;
         const bool own_in_file = scenario::value_of(scenario, own) || is_drawn_key(scenario, own);
@@ -142,11 +142,13 @@ std::optional<Error> adopt_common_keys(Scenario& scenario, const std::vector<std
         if (is_in_sets(sets, own) || !(is_in_sets(sets, key) || (in_file && !own_in_file)))
             continue;
         move_key(scenario, key, own);
-        if (const auto wrong = check_service(scenario); wrong && wrong->key.ends_with(own))
-            return Error{
-                fmt::format("{}: {}, with the service {}", key, wrong->message, service->name), {}};
+        if (const auto checked = check_service(scenario);
+            !checked && checked.error().key.ends_with(own))
+            return Error{fmt::format("{}: {}, with the service {}", key, checked.error().message,
+                                     service->name),
+                         {}};
     }
-    return std::nullopt;
+    return {};
 }
 
 std::vector<UnusedSetting> unused_settings(const Scenario& scenario,

@@ -20,9 +20,8 @@ bool uses_key(const world::ServiceFace& face, std::string_view key);
 /// Moves the values of common keys to the service's own settings (ServiceFace::aliases). `sets` are
 /// those of --set, which win over the file. `is_in_file(key)` tells whether the user wrote the key,
 /// because "off" is a default but also a wish. Fails if the service cannot take a value.
-std::optional<Error> adopt_common_keys(scenario::Scenario& scenario,
-                                       const std::vector<std::string>& sets,
-                                       const std::function<bool(std::string_view)>& is_in_file);
+Result<void> adopt_common_keys(scenario::Scenario& scenario, const std::vector<std::string>& sets,
+                               const std::function<bool(std::string_view)>& is_in_file);
 
 struct UnusedSetting {
     std::string key;

@@ -20,7 +20,7 @@ std::vector<const properties::Violation*> failing_kinds(const properties::Report
     std::vector<const properties::Violation*> kinds{&*report.first};
     for (const properties::Violation& other : report.others)
         if (!other.is_excused() &&
-            std::ranges::count(kinds, other.kind, &properties::Violation::kind) == 0)
+            !std::ranges::contains(kinds, other.kind, &properties::Violation::kind))
             kinds.push_back(&other);
     return kinds;
 }

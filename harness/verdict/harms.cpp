@@ -48,7 +48,7 @@ std::string_view what_went_wrong(properties::Topic topic) {
             return "a timer was early or late";
         case Effort:
             return "the service was too slow or too busy";
-        case Objection:
+        case OwnReport:
             return "a check inside the tested code failed";
         case Grants:
         case EarlyEnd:
@@ -83,7 +83,7 @@ std::string first_failure_in_words(const Outcome& outcome, std::span<const Prope
 Harm harm_of(const Outcome& outcome, std::span<const PropertyId> unexpected) {
     std::vector<std::string> parts;
     for (const auto& [id, words] : harms_to_users) {
-        if (std::ranges::count(unexpected, id) == 0) continue;
+        if (!std::ranges::contains(unexpected, id)) continue;
         parts.emplace_back(id == PropertyId::Fence2 && ran_job_twice(outcome) ? "a job ran twice"
                                                                               : words);
     }

@@ -29,7 +29,7 @@ PromiseResult result_of(properties::PromiseId id, const Outcome& outcome) {
     const properties::NamedPromise& promise = properties::named_promise(id);
     const auto any = [&](std::span<const properties::PropertyId> ids, auto is_so) {
         return std::ranges::any_of(outcome.reports, [&](const Report& report) {
-            return is_so(report) && std::ranges::count(ids, report.id) > 0;
+            return is_so(report) && std::ranges::contains(ids, report.id);
         });
     };
     const auto is = [](Verdict verdict) {

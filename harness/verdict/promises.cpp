@@ -68,7 +68,7 @@ std::span<const properties::NamedPromise> main_promises() {
 
 /// Leaves out the runs in which one part of the promise could not have failed.
 std::uint64_t runs_that_checked(const Tally& tally, properties::PromiseId id) {
-    if (std::ranges::count(counted_promises, id) == 0) return tally.runs();
+    if (!std::ranges::contains(counted_promises, id)) return tally.runs();
     const PromiseCounts& counts = tally.promise(id);
     return tally.runs() - counts[PromiseResult::WouldBeExcused] - counts[PromiseResult::Unchecked];
 }
@@ -118,7 +118,7 @@ std::vector<HeldPromise> held_promises(const Tally& tally) {
     const auto add = [&](PropertyId id, std::string_view words, std::uint64_t most) {
         const std::uint64_t runs = std::min(tally.verdicts(id).shown, most);
         if (runs > 0 && runs_that_broke(tally, id) == 0 &&
-            std::ranges::count(held, id, &HeldPromise::id) == 0)
+            !std::ranges::contains(held, id, &HeldPromise::id))
             held.push_back({id, words, runs});
     };
     for (const properties::NamedPromise& promise : main_promises())

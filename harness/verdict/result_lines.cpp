@@ -27,7 +27,7 @@ using properties::PromiseId;
 using properties::PropertyId;
 
 void add_once(std::vector<std::string>& all, std::string text) {
-    if (std::ranges::count(all, text) == 0) all.push_back(std::move(text));
+    if (!std::ranges::contains(all, text)) all.push_back(std::move(text));
 }
 
 std::string count_of(std::uint64_t n, std::string_view one, std::string_view many) {
@@ -208,7 +208,7 @@ std::string further_promises(std::span<const Tally> tallies) {
     const std::size_t main = ids.size();
     if (tallies.size() == 1)
         for (const PropertyId id : tallies.front().demands().held)
-            if (std::ranges::count(ids, id) == 0) ids.push_back(id);
+            if (!std::ranges::contains(ids, id)) ids.push_back(id);
     std::vector<std::string> parts;
     bool has_excuses = false;
     for (std::size_t i = 0; i < ids.size(); ++i) {

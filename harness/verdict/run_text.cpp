@@ -191,7 +191,7 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands,
                              const text::Printing& how) {
     std::vector<std::string> missing;
     for (const std::string& required : demands.required_marks)
-        if (std::none_of(outcome.marks.begin(), outcome.marks.end(), [&](const auto& mark) {
+        if (std::ranges::none_of(outcome.marks, [&](const auto& mark) {
                 return mark.reached > 0 && mark.mark == required;
             }))
             missing.push_back(required);
@@ -204,7 +204,7 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands,
                                         missing.size(), demands.required_marks.size()),
                             how, text::Tone::Warn);
     }
-    const bool no_late_write = std::ranges::find(missing, "stale-write-refused") != missing.end();
+    const bool no_late_write = std::ranges::contains(missing, "stale-write-refused");
     return labelled("missing",
                     "this seed did not reach " + joined(missing) +
                         "; `explore` checks that some seed does" +
@@ -257,7 +257,7 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const t
     if (how.verbose && !marks.empty()) out += labelled("reached", joined(marks), how);
     out += not_reached_text(outcome, demands, how);
     const bool violated =
-        std::ranges::count(outcome.reports, properties::Verdict::Violated, &Report::verdict) > 0;
+        std::ranges::contains(outcome.reports, properties::Verdict::Violated, &Report::verdict);
     if (how.verbose || (with_figures && !violated))
         for (const auto& [label, text] : figure_lines(outcome.figures, outcome.downtime))
             out += labelled(label, text, how);

@@ -133,7 +133,7 @@ void Tally::add(const Outcome& outcome) {
     for (const properties::PromiseId id : counted_promises)
         if (result_of(id, outcome) == PromiseResult::Broken &&
             std::ranges::any_of(properties::named_promise(id).parts, [&](PropertyId part) {
-                return std::ranges::count(judgement.unexpected, part) > 0;
+                return std::ranges::contains(judgement.unexpected, part);
             }))
             ++promises_.at(static_cast<std::size_t>(id)).failures;
     Failure failure{outcome.seed, outcome.digest, outcome.end, outcome.end_detail, {}};
@@ -255,8 +255,8 @@ std::uint64_t Tally::marks_required() const {
 
 std::uint64_t Tally::marks_reached() const {
     return static_cast<std::uint64_t>(
-        std::count_if(demands_.required_marks.begin(), demands_.required_marks.end(),
-                      [&](const std::string& mark) { return marks_.at(mark).runs > 0; }));
+        std::ranges::count_if(demands_.required_marks,
+                              [&](const std::string& mark) { return marks_.at(mark).runs > 0; }));
 }
 
 std::uint64_t Tally::runs_with_mark(std::string_view name) const {

@@ -23,7 +23,7 @@ OverallVerdict verdict_of(const Outcome& outcome, const Demands& demands) {
         verdict.add(Status::Failed, outcome.end_detail);
     std::vector<std::string> missing;
     for (const properties::PropertyId id : demands.violated)
-        if (std::ranges::count(judgement.as_intended, id) == 0)
+        if (!std::ranges::contains(judgement.as_intended, id))
             missing.push_back(failure_name(id, outcome));
     if (outcome.end != End::Finished) {
         // Nothing else can be demanded of a run that was cut off after all intended violations.

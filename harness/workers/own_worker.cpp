@@ -31,7 +31,7 @@ bool tests_only_lockstep() {
 bool is_worker_mark(const scenario::Scenario& scenario, const std::string& mark) {
     const OwnWorker* worker = own_worker(scenario.workload.worker);
     // A repro must stay readable after the user has renamed a promise.
-    return worker != nullptr && (scenario.repro || std::ranges::count(worker->marks, mark) > 0);
+    return worker != nullptr && (scenario.repro || std::ranges::contains(worker->marks, mark));
 }
 
 }  // namespace lockstep::harness

@@ -16,7 +16,7 @@ Duration whole_ms(Prng& draws, Duration least, Duration most) {
 }
 
 void add_if_allowed(scenario::Resolved& run, const scenario::Swarm& swarm, sim::Fault fault) {
-    if (swarm.kinds.empty() || std::ranges::count(swarm.kinds, fault.kind) > 0)
+    if (swarm.kinds.empty() || std::ranges::contains(swarm.kinds, fault.kind))
         run.plan.push_back(std::move(fault));
 }
 

@@ -77,29 +77,30 @@ void fit_to_worker(scenario::Scenario& scenario, const CatalogueFile* embedded,
     if (embedded != nullptr || scenario.name == name)
         fit_to_service(scenario, value_after(sets, "service", scenario.service));
     for (const std::string& mark : worker->marks)
-        if (std::ranges::count(scenario.required_marks, mark) == 0)
+        if (!std::ranges::contains(scenario.required_marks, mark))
             scenario.required_marks.push_back(mark);
 }
 
-std::optional<scenario::Objection> check_worker(const scenario::Scenario& scenario) {
+scenario::Checked check_worker(const scenario::Scenario& scenario) {
     const std::string& name = scenario.workload.worker;
-    if (name.empty()) return std::nullopt;
+    if (name.empty()) return {};
     if (own_worker(name) == nullptr) {
         std::vector<std::string> names;
         for (const OwnWorker& worker : own_workers()) names.push_back(worker.name);
-        return {
-            {"workload.worker",
-             fmt::format("found \"{0}\", but this program has {1}; use the program that calls "
-                         "add_workload(\"{0}\", ...)",
-                         name, names.empty() ? "no worker of its own" : "only " + joined(names))}};
+        return scenario::Objection{
+            "workload.worker",
+            fmt::format("found \"{0}\", but this program has {1}; use the program that calls "
+                        "add_workload(\"{0}\", ...)",
+                        name, names.empty() ? "no worker of its own" : "only " + joined(names))};
     }
     for (const std::string_view key : keys_of_workloads) {
-        const bool drawn = std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
+        const bool drawn = std::ranges::contains(scenario.draws, key, &scenario::Choice::key);
         if (drawn || scenario::value_of(scenario, key).value_or(default_of(key)) != default_of(key))
-            return {{fmt::format("{}{}", drawn ? "draw." : "", key),
-                     "leave it out, because it is only for Lockstep's own workloads"}};
+            return scenario::Objection{
+                fmt::format("{}{}", drawn ? "draw." : "", key),
+                "leave it out, because it is only for Lockstep's own workloads"};
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace lockstep::harness

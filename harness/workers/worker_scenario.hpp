@@ -13,6 +13,6 @@ namespace lockstep::harness {
 /// `embedded` is the scenario's file, or null for a file of the user.
 void fit_to_worker(scenario::Scenario& scenario, const CatalogueFile* embedded,
                    const std::vector<std::string>& sets);
-std::optional<scenario::Objection> check_worker(const scenario::Scenario& scenario);
+scenario::Checked check_worker(const scenario::Scenario& scenario);
 
 }  // namespace lockstep::harness

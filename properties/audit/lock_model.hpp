@@ -125,8 +125,7 @@ private:
         }
         for (const Session& s : ended)
             if (s.client == c.client && s.nonce == c.nonce) return {AnswerStatus::SessionOver};
-        const auto alive = std::count_if(sessions.begin(), sessions.end(),
-                                         [](const Session& s) { return s.live; });
+        const auto alive = std::ranges::count_if(sessions, [](const Session& s) { return s.live; });
         if (static_cast<std::uint64_t>(alive) >= limits_.sessions)
             return {AnswerStatus::LimitReached};
         sessions.push_back({SessionId(index_.value), c.client, c.nonce});
@@ -151,8 +150,7 @@ private:
             if (w.lock == c.lock && w.by.session == c.session)
                 return {me, false, AnswerStatus::AlreadyWaiting, c.lock, {}, w.by.seq};
         const auto his = [&](const auto& what) { return what.by.session == c.session; };
-        const auto has = std::count_if(holds.begin(), holds.end(), his) +
-                         std::count_if(waits.begin(), waits.end(), his);
+        const auto has = std::ranges::count_if(holds, his) + std::ranges::count_if(waits, his);
         if (static_cast<std::uint64_t>(has) >= limits_.locks_per_session ||
             hoards_releases(c.session))
             return {me, false, AnswerStatus::LimitReached, c.lock};
@@ -262,10 +260,9 @@ private:
     }
     /// Answers to acquires, and to releases as well if `releases`.
     std::uint64_t kept_of(SessionId session, bool releases) const {
-        return static_cast<std::uint64_t>(
-            std::count_if(answers.begin(), answers.end(), [&](const Answer& a) {
-                return a.to.session == session && (releases || !a.of_release);
-            }));
+        return static_cast<std::uint64_t>(std::ranges::count_if(answers, [&](const Answer& a) {
+            return a.to.session == session && (releases || !a.of_release);
+        }));
     }
     void end(SessionId id) {
         Session* s = live(id);

@@ -134,10 +134,10 @@ void ReplicaAudit::stepped() {
 
 /// A leader knows that it still leads only from a majority's answers to a later round (§6.4).
 void ReplicaAudit::check_rounds(const raft::Leader& leader) {
-    if (!leader.requested.empty() && leader.requested.back().context != context_)
-        LOCKSTEP_DEMAND_RULE(kinds::round_follows_request, leader.requested.back().round > round_,
+    if (!leader.asked.empty() && leader.asked.back().context != context_)
+        LOCKSTEP_DEMAND_RULE(kinds::round_follows_request, leader.asked.back().round > round_,
                              "round {} began before the request that it should confirm",
-                             leader.requested.back().round);
+                             leader.asked.back().round);
     if (leader.round_acked == round_acked_ || replica_.members().since > commit_) return;
     std::size_t answered = replica_.votes() ? 1 : 0;
     for (const raft::Peer& peer : leader.peers)
@@ -196,7 +196,7 @@ void check_answer(const raft::Replica& replica, NodeId self, const raft::Change&
         (status == ChangeStatus::Done && !done) || (status == ChangeStatus::NotAMember && member) ||
         (status == ChangeStatus::NotAVoter && votes) ||
         (status == ChangeStatus::IdUsed &&
-         std::ranges::count(members.retired, change.server) == 0) ||
+         !std::ranges::contains(members.retired, change.server)) ||
         (status == ChangeStatus::LastVoter && members.voters() != std::vector{change.server});
     LOCKSTEP_DEMAND(kinds::audit1_operator_hears_truth, !untrue,
                     "it answers '{}' to `{} {}`, but the committed members are {}",

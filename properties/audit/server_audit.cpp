@@ -102,7 +102,7 @@ void ServerAudit::check_renewal(NodeId to, const wire::KeepAliveReply& reply) co
     const bool live = table.belongs(reply.session, to);
     if (live) table.grants(reply.session, grants);
     if (live && !reply.waits.empty()) table.waits(reply.session, waits);
-    const auto waits_indeed = [&](RequestSeq seq) { return std::ranges::count(waits, seq) > 0; };
+    const auto waits_indeed = [&](RequestSeq seq) { return std::ranges::contains(waits, seq); };
     const bool truthful = live && std::ranges::is_permutation(reply.grants, grants) &&
                           std::ranges::all_of(reply.waits, waits_indeed);
     LOCKSTEP_DEMAND(kinds::audit1_renewal_tells_truth, truthful,

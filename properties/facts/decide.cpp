@@ -59,9 +59,9 @@ Report sum_up(PropertyId id, const Ledger& ledger, std::span<const Excuse> excus
         report.needs = {property.needs.begin(), property.needs.begin() + property.need_count};
     if (assumes && ledger.design() != nullptr)
         for (const Need need : ledger.design()->further_needs(id))
-            if (std::ranges::count(report.needs, need) == 0) report.needs.push_back(need);
+            if (!std::ranges::contains(report.needs, need)) report.needs.push_back(need);
     if (report.not_judged) {
-        report.unchecked = violations_of(id, ledger, excuses);
+        report.unjudged = violations_of(id, ledger, excuses);
         return report;
     }
     report.excusable = assumes && ledger.broken_by({sim::SimTime::never(), {}, UINT64_MAX}, id);
@@ -92,7 +92,7 @@ std::vector<Excuse> excuses_of(const Ledger& ledger, const Circumstances& circum
 void mark_early_warnings(std::span<Report> reports, const Circumstances& circumstances) {
     const auto is_serious = [&](const Report& report) {
         return report.verdict == Verdict::Violated && !report.first->is_early_warning &&
-               std::ranges::count(circumstances.intended, code_of(report.id)) == 0;
+               !std::ranges::contains(circumstances.intended, code_of(report.id));
     };
     if (!circumstances.is_stuck && std::ranges::none_of(reports, is_serious)) return;
     for (Report& report : reports) {

@@ -68,7 +68,7 @@ std::span<const Need> Design::further_needs(PropertyId id) const {
         Need{Assumption::ClockRuns, sim::ProcessKind::Server}};
     constexpr std::array confirmed{Quorum1, Lock3, Lock6, Grant2, Keep1,
                                    Belief1, Time6, Lin1,  Http1};
-    if (!relies_on_clocks() || std::ranges::count(confirmed, id) == 0) return {};
+    if (!relies_on_clocks() || !std::ranges::contains(confirmed, id)) return {};
     return server_clocks;
 }
 

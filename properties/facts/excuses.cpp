@@ -34,8 +34,8 @@ bool all_but(PropertyId id, std::string_view /*kind*/) {
 template <Assumption assumption>
 bool needs(PropertyId id, std::string_view /*kind*/) {
     const Description& property = describe(id);
-    return std::ranges::count(std::span(property.needs).first(property.need_count), assumption,
-                              &Need::assumption) > 0;
+    return std::ranges::contains(std::span(property.needs).first(property.need_count), assumption,
+                                 &Need::assumption);
 }
 
 /// The one part of LOCK-5 that is a time limit.

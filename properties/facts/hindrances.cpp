@@ -87,8 +87,8 @@ void Hindrances::returned(const Link& link) {
 }
 
 void Hindrances::on_hiccup(const Stamp& stamp, const sim::LinkHiccup& event) {
-    const bool between_servers = std::ranges::count(servers_, stamp.process) > 0 &&
-                                 std::ranges::count(servers_, event.peer) > 0;
+    const bool between_servers = std::ranges::contains(servers_, stamp.process) &&
+                                 std::ranges::contains(servers_, event.peer);
     const sim::SimTime until = later(stamp.at, event.lasts);
     // How long after its end the hiccup may still hold up the service: usually, and at worst.
     Duration usual;

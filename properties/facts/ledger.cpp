@@ -55,7 +55,7 @@ bool LedgerPage::waives(const KindTraits& kind) const {
 }
 
 void Ledger::broken(const Stamp& stamp, Need need) {
-    if (std::ranges::count(breaks_, need, &Break::need) == 0) breaks_.push_back({need, stamp});
+    if (!std::ranges::contains(breaks_, need, &Break::need)) breaks_.push_back({need, stamp});
 }
 
 std::optional<Need> Ledger::broken_by(const Stamp& stamp, PropertyId id,

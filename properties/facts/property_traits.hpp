@@ -27,7 +27,7 @@ enum class Topic : std::uint8_t {
     Progress,
     Timers,
     Effort,
-    AuditViolation,  ///< an audit or the service itself reports the violation
+    OwnReport,  ///< an audit or the service itself reports the violation
 };
 
 /// What a scenario must have, or else the property has nothing to check.

@@ -60,8 +60,8 @@ void Linearizable::on(const Stamp& stamp, const events::RenewalSent& e) {
 
 void Linearizable::on(const Stamp& stamp, const events::SessionOpened& e) {
     std::vector<Opening>& openings = clients_[e.client].openings;
-    const auto opening = std::find_if(openings.begin(), openings.end(),
-                                      [&](const Opening& o) { return o.nonce == e.nonce; });
+    const auto opening =
+        std::ranges::find_if(openings, [&](const Opening& o) { return o.nonce == e.nonce; });
     leases_[e.session] = {e.ttl};
     if (opening == openings.end()) return;
     promise(stamp, e.session, opening->sent, e.ttl);
@@ -116,7 +116,7 @@ void Linearizable::on(const Stamp& stamp, const events::AcquireCalled& e) {
 void Linearizable::on(const Stamp& stamp, const events::GrantTold& e) {
     if (!judged()) return;
     std::vector<Open>& open = clients_[stamp.process].open;
-    const auto it = std::find_if(open.begin(), open.end(), [&](const Open& o) {
+    const auto it = std::ranges::find_if(open, [&](const Open& o) {
         return o.session == e.session && o.seq == e.seq && o.lock == e.lock && o.seq;
     });
     if (it == open.end()) return;
@@ -128,7 +128,7 @@ void Linearizable::on(const Stamp& stamp, const events::GrantTold& e) {
 void Linearizable::on(const Stamp& stamp, const events::AcquireReturned& e) {
     if (!judged()) return;
     std::vector<Open>& open = clients_[stamp.process].open;
-    const auto it = std::find_if(open.begin(), open.end(), [&](const Open& o) {
+    const auto it = std::ranges::find_if(open, [&](const Open& o) {
         return o.session == e.session && o.seq == e.seq && o.lock == e.lock && o.seq;
     });
     if (it == open.end()) return;
@@ -166,7 +166,7 @@ void Linearizable::on(const Stamp& stamp, const events::ReleaseCalled& e) {
 void Linearizable::on(const Stamp& stamp, const events::ReleaseReturned& e) {
     if (!judged()) return;
     std::vector<Open>& open = clients_[stamp.process].open;
-    const auto it = std::find_if(open.begin(), open.end(), [&](const Open& o) {
+    const auto it = std::ranges::find_if(open, [&](const Open& o) {
         return o.session == e.session && o.token == e.token && o.lock == e.lock && !o.seq;
     });
     if (it == open.end()) return;

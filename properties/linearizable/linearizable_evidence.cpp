@@ -73,7 +73,7 @@ struct History::Judge::Reasons {
 private:
     const Schedule::Hold& hold(Schedule::HoldId id) const { return schedule.hold(id); }
     void at(std::uint64_t place) {
-        if (place != 0 && std::ranges::find(places, place) == places.end()) places.push_back(place);
+        if (place != 0 && !std::ranges::contains(places, place)) places.push_back(place);
     }
     void at(const Interval& in) {
         at(in.called_in);

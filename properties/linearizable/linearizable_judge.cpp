@@ -38,7 +38,7 @@ std::uint32_t History::Judge::slot_of(SessionId id) {
     sessions[slot].id = id;
     session_of[id] = slot;
     for (Schedule& schedule : schedules) schedule.add_session(slot);
-    if (std::binary_search(ended.begin(), ended.end(), id)) {
+    if (std::ranges::binary_search(ended, id)) {
         sessions[slot].closed = true;
         for (Schedule& schedule : schedules) schedule.over(slot, now - 1);
     }
@@ -135,8 +135,8 @@ void History::Judge::settle_all() {
 
 bool History::Judge::has_choice(const Schedule& schedule, const Refusal& refusal) const {
     const std::vector<Maybe>& maybes = schedule.lock(refusal.lock).maybes;
-    return std::any_of(maybes.begin(), maybes.end(),
-                       [&](const Maybe& maybe) { return schedule.may_explain(maybe, refusal); });
+    return std::ranges::any_of(
+        maybes, [&](const Maybe& maybe) { return schedule.may_explain(maybe, refusal); });
 }
 
 void History::Judge::judge_refusal(const Refusal& refusal) {
@@ -228,7 +228,7 @@ void History::Judge::branch(const Schedule& schedule, const Refusal& refusal,
             Schedule placed = schedule;
             if (placed.place(refusal.lock, i, before, refusal)) {
                 std::vector<Refusal> again = placed.take_refusals(refusal.lock);
-                again.insert(again.end(), todo.begin(), todo.end());
+                again.append_range(todo);
                 placed.refuse(refusal);
                 explain(std::move(placed), std::move(again), out);
             } else {
@@ -248,7 +248,7 @@ void History::Judge::thin_out() {
     std::vector<Schedule> kept;
     for (Schedule& schedule : schedules) {
         const auto covered = [&](const Schedule& other) { return other.covers(schedule); };
-        if (std::any_of(kept.begin(), kept.end(), covered)) continue;
+        if (std::ranges::any_of(kept, covered)) continue;
         std::erase_if(kept, [&](const Schedule& other) { return schedule.covers(other); });
         kept.push_back(std::move(schedule));
     }

@@ -70,8 +70,7 @@ private:
     /// sessions may have this number, because the deadline may belong to the other session.
     bool passed(sim::ProcessId client, SessionId session) {
         const std::vector<SessionId>& all = clients_[client].passed;
-        return !all.empty() && session <= all.back() &&
-               std::binary_search(all.begin(), all.end(), session) &&
+        return !all.empty() && session <= all.back() && std::ranges::binary_search(all, session) &&
                !context_.sessions.ambiguous(session);
     }
     static bool rivals(const Belief& a, const Belief& b) {

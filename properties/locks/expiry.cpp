@@ -61,8 +61,8 @@ void Expiry::on(const Stamp&, const events::RenewalAnswered& e) {
 
 void Expiry::on(const Stamp&, const events::SessionOpened& e) {
     std::vector<Opening>& openings = clients_[e.client].openings;
-    const auto opening = std::find_if(openings.begin(), openings.end(),
-                                      [&](const Opening& o) { return o.nonce == e.nonce; });
+    const auto opening =
+        std::ranges::find_if(openings, [&](const Opening& o) { return o.nonce == e.nonce; });
     Session& session = begin(e.session, e.client, e.ttl);
     session.nonce = e.nonce;
     if (opening == openings.end()) return;

@@ -26,7 +26,7 @@ void LockTable::on(const Stamp&, const events::Queued& e) {
     std::vector<Request>& queue = locks_[e.lock].queue;
     const Request request{e.session, e.seq};
     // If a request is applied again, it keeps its first place in the queue.
-    if (std::find(queue.begin(), queue.end(), request) == queue.end()) queue.push_back(request);
+    if (!std::ranges::contains(queue, request)) queue.push_back(request);
 }
 
 void LockTable::on(const Stamp&, const events::Released& e) {

@@ -17,7 +17,7 @@ namespace lockstep::properties {
 void Orphans::on(const Stamp& stamp, const events::Queued& e) {
     Lock& lock = locks_[e.lock];
     const Request request{e.session, e.seq};
-    if (std::find(lock.queue.begin(), lock.queue.end(), request) != lock.queue.end()) return;
+    if (std::ranges::contains(lock.queue, request)) return;
     if (lock.somebody_left) context_.ledger.checked(PropertyId::Lock5);
     if (lock.somebody_left && e.position > lock.queue.size()) {
         context_.ledger.violated(kinds::dead_waiters_queued, stamp, [&] {

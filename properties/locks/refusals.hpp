@@ -3,6 +3,7 @@
 #include "core/events/client_events.hpp"
 #include "properties/facts/context.hpp"
 
+#include <algorithm>
 #include <vector>
 
 namespace lockstep::kinds {
@@ -75,7 +76,7 @@ private:
         bool is(SessionId s, LockId l) const { return session == s && lock == l; }
     };
     std::vector<Claim>::iterator find(sim::ProcessId client, SessionId session, RequestSeq seq) {
-        return std::find_if(claims_.begin(), claims_.end(), [&](const Claim& claim) {
+        return std::ranges::find_if(claims_, [&](const Claim& claim) {
             return claim.client == client && claim.session == session && claim.seq == seq;
         });
     }

@@ -136,8 +136,8 @@ void Retries::on(const Stamp& stamp, const events::Answered& e) {
 }
 
 void Retries::answered_after_end(const Stamp& stamp, const events::Answered& e) {
-    const auto ended = std::find_if(ended_.begin(), ended_.end(),
-                                    [&](const Ended& s) { return s.session == e.session; });
+    const auto ended =
+        std::ranges::find_if(ended_, [&](const Ended& s) { return s.session == e.session; });
     if (!e.session || ended == ended_.end()) return;
     // A session's number is the index of the entry that opened it. At the applied index, the
     // session had not begun.

@@ -28,7 +28,7 @@ void Wakes::on(const Stamp& stamp, const events::Queued& e) {
     reached(stamp, e.index);
     std::vector<Request>& queue = locks_[e.lock].queue;
     const Request request{e.session, e.seq};
-    if (std::find(queue.begin(), queue.end(), request) == queue.end()) queue.push_back(request);
+    if (!std::ranges::contains(queue, request)) queue.push_back(request);
 }
 
 void Wakes::on(const Stamp& stamp, const events::Released& e) {

@@ -250,7 +250,7 @@ void Availability::begin(sim::ProcessId client, const Operation& operation) {
 template <class Which>
 void Availability::finished(const Stamp& stamp, sim::ProcessId id, Which&& which) {
     Client& client = clients_[id];
-    const auto found = std::find_if(client.open.begin(), client.open.end(), which);
+    const auto found = std::ranges::find_if(client.open, which);
     if (found == client.open.end()) return;
     judge(stamp, id, client, *found, true);
     client.open.erase(found);

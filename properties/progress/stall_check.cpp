@@ -29,7 +29,7 @@ StallCheck::StallCheck(Terms terms, Workers workers, Hindrances hindrances)
 
 bool StallCheck::healthy() const {
     return !over_ && !hindrances_.any_fault() &&
-           std::ranges::count(leaders_, sim::ProcessId()) == 0 &&
+           !std::ranges::contains(leaders_, sim::ProcessId()) &&
            std::ranges::none_of(holds_, [](const auto& hold) { return hold.second.rude; });
 }
 

@@ -37,8 +37,8 @@ Quorum::TermRecord* Quorum::find(Term term) {
 Quorum::TermRecord& Quorum::record(Term term) {
     if (TermRecord* known = find(term)) return *known;
     if (terms_.size() == terms_kept) terms_.erase(terms_.begin());
-    const auto place = std::find_if(terms_.begin(), terms_.end(),
-                                    [&](const TermRecord& r) { return r.term > term; });
+    const auto place =
+        std::ranges::find_if(terms_, [&](const TermRecord& r) { return r.term > term; });
     return *terms_.insert(place, {term, std::vector<LogIndex>(members_.size())});
 }
 
@@ -123,7 +123,7 @@ void Quorum::on(const Stamp& stamp, const events::RenewalReceived& e) {
 /// If several copies of a renewal arrived, the earliest copy counts as the answered one.
 void Quorum::on(const Stamp& stamp, const events::RenewalAnswered& e) {
     std::vector<Receipt>& receipts = servers_[stamp.process].receipts;
-    const auto receipt = std::find_if(receipts.begin(), receipts.end(), [&](const Receipt& r) {
+    const auto receipt = std::ranges::find_if(receipts, [&](const Receipt& r) {
         return r.sending == e.sending && r.session == e.session;
     });
     if (judged(servers_[stamp.process]) && !servers_[stamp.process].leads)

@@ -95,8 +95,8 @@ void Commits::add(const Commit& commit) {
 /// Adds a commit of an older term. A leader that does not know of its successor may learn late of a
 /// commit in its own term.
 void Commits::insert(const Commit& commit) {
-    const auto above = std::find_if(steps_.begin(), steps_.end(),
-                                    [&](const Commit& c) { return c.term > commit.term; });
+    const auto above =
+        std::ranges::find_if(steps_, [&](const Commit& c) { return c.term > commit.term; });
     if (above != steps_.begin() && std::prev(above)->index >= commit.index) return;
     const auto at = steps_.insert(above, commit);
     std::erase_if(steps_, [&, term = at->term, index = at->index](const Commit& c) {
@@ -124,8 +124,8 @@ void RaftLog::on(const Stamp& stamp, const events::BecameLeader& e) {
     s.leads = e.term;
     if (const Commits::Commit* commit = commits_.below(e.term)) has_commit(stamp, s, e, *commit);
     const Elected elected{e.term, stamp.process, e.last_index, LogIndex(UINT64_MAX)};
-    const auto at = std::find_if(elected_.begin(), elected_.end(),
-                                 [&](const Elected& other) { return other.term > e.term; });
+    const auto at =
+        std::ranges::find_if(elected_, [&](const Elected& other) { return other.term > e.term; });
     elected_.insert(at, elected);
     if (elected_.size() > elected_kept) elected_.erase(elected_.begin());
 }

@@ -55,7 +55,7 @@ public:
         if (s.server_link.per_kib.ns > 0 || s.disk.per_kib.ns > 0 || s.message_cost.ns > 0)
             return {};
         const std::uint64_t workers = s.clients.size() * s.sessions + s.rude_clients.size() * 4;
-        const auto appends = static_cast<std::int64_t>(1 + 2 * workers / s.append_entries);
+        const auto appends = static_cast<std::int64_t>(1 + 2 * workers / s.raft.append_entries);
         const std::int64_t reordered = s.server_link.reorder_ppm > 50'000 ? 5 : 1;
         const Duration call =
             (to_server_ * 8 * reordered + sync_ * 6) * appends + s.timer_resolution;

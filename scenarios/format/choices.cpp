@@ -19,7 +19,7 @@ constexpr int attempts = 1'000;
 /// value from the range. All keys of faults and services take single values.
 std::optional<std::string> set_choice(Scenario& scenario, const std::string& key,
                                       const std::string& value, Drawer& draw) {
-    const bool range = value.find("..") != std::string::npos;
+    const bool range = value.contains("..");
     const bool one_value = range && (key.starts_with("fault[") || key.starts_with("operation[") ||
                                      key.starts_with("service_settings."));
     auto error =
@@ -29,14 +29,14 @@ std::optional<std::string> set_choice(Scenario& scenario, const std::string& key
     if (!error || !range) return error;
     CountRange counts;
     DurationRange durations;
-    if (!parse(value, counts) && counts.min <= counts.max)
+    if (parse(value, counts) && counts.min <= counts.max)
         return set_value(scenario, key, fmt::format("{}", draw.count(key.c_str(), counts)));
-    if (!parse(value, durations) && durations.min <= durations.max)
+    if (parse(value, durations) && durations.min <= durations.max)
         return set_value(scenario, key, text_of(draw.duration(key.c_str(), durations)));
     const std::size_t dots = value.find("..");
     Ppm least;
     Ppm most;
-    if (!parse(value.substr(0, dots), least) && !parse(value.substr(dots + 2), most) &&
+    if (parse(value.substr(0, dots), least) && parse(value.substr(dots + 2), most) &&
         least.value <= most.value)
         return set_value(scenario, key, text_of(draw.share(key.c_str(), least, most)));
     return error;
@@ -56,7 +56,7 @@ std::optional<Scenario> combination(const Scenario& scenario, std::uint64_t seed
     Scenario chosen = scenario;
     chosen.draws.clear();
     for (const Choice& choice : scenario.draws) draw_choice(chosen, choice, draw);
-    if (check(chosen)) return std::nullopt;
+    if (!check(chosen)) return std::nullopt;
     return chosen;
 }
 
@@ -68,10 +68,10 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
     chosen.draws.clear();
     std::vector<std::vector<std::string>> drawn(scenario.draws.size());
     std::optional<TimeConflict> conflict;
-    std::optional<Objection> invalid;
+    Checked valid;
     Prng others(hash_words(seed, hash_name("scenario/repair")));
     const auto is_in_conflict = [&](const Choice& choice) {
-        return std::ranges::count(conflict->keys, choice.key) > 0;
+        return std::ranges::contains(conflict->keys, choice.key);
     };
     constexpr int tries_without_own_key = 50;
     // The number of attempts in a row whose conflict involved no randomly drawn setting.
@@ -80,24 +80,24 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
         for (std::size_t i = 0; i < drawn.size(); ++i) {
             const Choice& choice = scenario.draws[i];
             const bool gives_way = conflict ? in_vain > 0 || is_in_conflict(choice)
-                                            : !invalid || invalid->key == choice.key;
+                                            : valid || valid.error().key == choice.key;
             if (!gives_way && others.below(100) != 0) continue;
             drawn[i].clear();
             Drawer draw(hash_words(seed, attempt), drawn[i]);
             draw_choice(chosen, choice, draw);
         }
-        invalid = check(chosen);
+        valid = check(chosen);
         conflict.reset();
-        if (!invalid)
+        if (valid)
             conflict = conflict_of_times(chosen);
-        else if (invalid->key == "raft.election_timeout_max")
-            invalid->key = "raft.election_timeout_min";
+        else if (valid.error().key == "raft.election_timeout_max")
+            valid.error().key = "raft.election_timeout_min";
         if (conflict)
             in_vain = std::ranges::any_of(scenario.draws, is_in_conflict) ? 0 : in_vain + 1;
         // Draw again if the values are invalid or conflict with each other. But tolerate a conflict
         // that keeps arising among fixed settings, because another draw is unlikely to resolve it.
-        if (invalid || (conflict && in_vain < tries_without_own_key)) continue;
-        for (const auto& lines : drawn) notes.insert(notes.end(), lines.begin(), lines.end());
+        if (!valid || (conflict && in_vain < tries_without_own_key)) continue;
+        for (const auto& lines : drawn) notes.append_range(lines);
         return chosen;
     }
     return std::nullopt;
@@ -110,7 +110,7 @@ std::optional<Scenario> any_combination(const Scenario& scenario, std::uint64_t 
     for (int attempt = 0; attempt < attempts; ++attempt) {
         std::vector<std::string> drawn;
         if (auto chosen = combination(scenario, seed, attempt, drawn)) {
-            notes.insert(notes.end(), drawn.begin(), drawn.end());
+            notes.append_range(drawn);
             return chosen;
         }
     }
@@ -128,7 +128,7 @@ Scenario choose(const Scenario& scenario, std::uint64_t seed, std::vector<std::s
     return *std::move(chosen);
 }
 
-std::optional<Objection> refuse_choices(const Scenario& scenario) {
+Checked refuse_choices(const Scenario& scenario) {
     std::vector<std::string> notes;
     Drawer draw(0, notes);
     Scenario first = scenario;
@@ -147,12 +147,13 @@ std::optional<Objection> refuse_choices(const Scenario& scenario) {
                 return Objection{key, *error};
         }
     }
-    if (scenario.draws.empty() || any_combination(scenario, 1, notes)) return std::nullopt;
+    if (scenario.draws.empty() || any_combination(scenario, 1, notes)) return {};
     for (const Choice& choice : scenario.draws)
         (void)set_choice(first, choice.key, choice.values.front(), draw);
-    auto objection = check(first);
-    if (const auto conflict = objection ? std::nullopt : conflict_of_times(first))
-        objection = {std::string(conflict->keys[0]), std::string("expected ") + conflict->expected};
+    auto checked = check(first);
+    if (const auto conflict = checked ? conflict_of_times(first) : std::nullopt)
+        checked = Objection{std::string(conflict->keys[0]),
+                            std::string("expected ") + conflict->expected};
     std::vector<std::string> keys;
     keys.reserve(scenario.draws.size());
     for (const Choice& choice : scenario.draws) keys.push_back(choice.key);
@@ -160,8 +161,8 @@ std::optional<Objection> refuse_choices(const Scenario& scenario) {
         "draw",
         fmt::format(
             "no combination of the values of {} is valid. With the first value of each key: {}{}",
-            joined(keys), objection ? objection->key + ": " : "",
-            objection ? objection->message : "")};
+            joined(keys), checked ? "" : checked.error().key + ": ",
+            checked ? "" : checked.error().message)};
 }
 
 void forget_choices(Scenario& scenario, std::string_view key) {

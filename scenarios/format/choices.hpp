@@ -19,7 +19,7 @@ namespace lockstep::scenario {
 Scenario choose(const Scenario& scenario, std::uint64_t seed, std::vector<std::string>& notes);
 
 /// Returns what is wrong with the table, or std::nullopt if seeds can use it.
-std::optional<Objection> refuse_choices(const Scenario& scenario);
+Checked refuse_choices(const Scenario& scenario);
 
 /// Removes the key from the table, because its value was set directly.
 void forget_choices(Scenario& scenario, std::string_view key);

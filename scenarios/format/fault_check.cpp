@@ -145,7 +145,7 @@ void Checker::fault_amounts(const sim::Fault& fault, const std::string& key) {
     const Duration least = milliseconds(amount == FaultAmount::Down ? 2 : 1);
     if (sim::fields_of(fault.kind).period)
         span(key + ".period", fault.period, least, limits::longest);
-    if (amount == FaultAmount::Down && !first_)
+    if (amount == FaultAmount::Down && checked_)
         span(key + ".down", fault.amount, milliseconds(1), fault.period - milliseconds(1));
     if (fault.count == 0 || fault.count > 1'000'000)
         object(key + ".count", fmt::format("found {}; expected 1 to 1000000", fault.count));
@@ -187,7 +187,7 @@ void Checker::fault(const sim::Fault& fault, std::size_t index) {
     if (by_hand_ && index >= limits::faults)
         object(key, fmt::format("found {} faults; expected at most {}", s_.faults.size(),
                                 limits::faults));
-    if (first_) return;
+    if (!checked_) return;
     const bool several = fault.aim.by == sim::Aim::By::Several;
     std::vector<std::string> also = groups();
     if (fault.trigger && !several) also.emplace_back("trigger");

@@ -159,7 +159,7 @@ std::optional<std::string> stray_fault_key(const sim::Fault& fault, std::string_
         return fmt::format(
             "found \"{}\", but a fault with a frequency comes at any time; remove one of the two",
             base);
-    if (std::find(allowed.begin(), allowed.end(), base) != allowed.end()) return std::nullopt;
+    if (std::ranges::contains(allowed, base)) return std::nullopt;
     return fmt::format("found \"{}\", which has no effect on a {}; expected one of {}", base,
                        sim::to_string(fault.kind), joined(allowed));
 }

@@ -22,7 +22,7 @@ std::optional<Frequency> frequency_of(std::string_view text) {
     if (slash == std::string_view::npos || text[slash] != '/') return std::nullopt;
     const std::int64_t period = seconds_of_period(text.substr(slash + 1));
     Duration number;  // a second has as many nanoseconds as an event has billionths
-    if (period == 0 || parse(std::string(text.substr(0, slash)) + "s", number) ||
+    if (period == 0 || !parse(std::string(text.substr(0, slash)) + "s", number) ||
         number > seconds(million))
         return std::nullopt;
     return Frequency{number.ns, period};

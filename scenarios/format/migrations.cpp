@@ -49,7 +49,7 @@ void state_direction_of_drops(std::vector<Setting>& keys) {
 bool replace_failover(std::string_view key, std::string& value) {
     if (key != "swarm.kinds" && key != "draw.swarm.kinds") return false;
     std::vector<std::string> kinds = split(value);
-    if (std::ranges::count(kinds, "failover") == 0) return false;
+    if (!std::ranges::contains(kinds, "failover")) return false;
     std::ranges::replace(kinds, std::string("failover"), std::string("crash-kill"));
     value = joined(kinds, ",");
     return true;

@@ -34,10 +34,10 @@ OperationKind draw_operation_kind(Prng& luck, std::uint32_t voters, bool has_spa
     }
 }
 
-std::optional<Objection> check_operation(const Scenario& s, const Operation& operation) {
+Checked check_operation(const Scenario& s, const Operation& operation) {
     const auto servers = server_names(s);
     const bool names_one = operation.aim == "leader" || operation.aim == "follower" ||
-                           std::ranges::count(servers, operation.aim) > 0;
+                           std::ranges::contains(servers, operation.aim);
     const bool replaces = operation.kind == OperationKind::Replace;
     if (operation.kind == OperationKind::Add && !operation.aim.empty())
         return Objection{"aim", fmt::format("found \"{}\"; leave it out, because add takes the "
@@ -69,7 +69,7 @@ std::optional<Objection> check_operation(const Scenario& s, const Operation& ope
         return Objection{
             "keeps_running",
             "found true; expected false, because only remove and replace stop a server"};
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ void allow_operations(std::string service) {
 }
 
 bool allows_operations(const std::string& service) {
-    return std::ranges::count(operated_services(), service) > 0;
+    return std::ranges::contains(operated_services(), service);
 }
 
 bool may_be_own_service(std::string_view service) {
@@ -170,7 +170,7 @@ std::vector<Operation> draw_operations(const Scenario& scenario, std::uint64_t s
     return drawn;
 }
 
-std::optional<Objection> check_groups(const Scenario& s) {
+Checked check_groups(const Scenario& s) {
     const Cluster& cluster = s.cluster;
     const bool is_operated = allows_operations(s.service);
     const std::pair<const char*, bool> used[] = {
@@ -207,19 +207,20 @@ std::optional<Objection> check_groups(const Scenario& s) {
         return Objection{cluster.spares > room ? "cluster.spares" : "operation",
                          fmt::format("found {} new servers; expected at most {}",
                                      std::max(cluster.spares, spares_of(s)), room)};
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Objection> check_operations(const Scenario& s) {
+Checked check_operations(const Scenario& s) {
     const std::uint64_t drawn = s.swarm ? s.swarm->operations : 0;
     if (const std::uint64_t all = single_operations(s).size() + drawn; all > limits::operations)
         return Objection{
             drawn > 0 ? "swarm.operations" : "operation",
             fmt::format("found {} operations; expected at most {}", all, limits::operations)};
     for (std::size_t i = 0; i < s.operations.size(); ++i)
-        if (const auto wrong = check_operation(s, s.operations[i]))
-            return Objection{fmt::format("operation[{}].{}", i + 1, wrong->key), wrong->message};
-    return std::nullopt;
+        if (const auto checked = check_operation(s, s.operations[i]); !checked)
+            return Objection{fmt::format("operation[{}].{}", i + 1, checked.error().key),
+                             checked.error().message};
+    return {};
 }
 
 }  // namespace lockstep::scenario

@@ -28,7 +28,7 @@ std::vector<Operation> single_operations(const Scenario& scenario);
 /// Draws up to `swarm.operations` operations to follow the listed ones.
 std::vector<Operation> draw_operations(const Scenario& scenario, std::uint64_t seed);
 
-std::optional<Objection> check_groups(const Scenario& scenario);
-std::optional<Objection> check_operations(const Scenario& scenario);
+Checked check_groups(const Scenario& scenario);
+Checked check_operations(const Scenario& scenario);
 
 }  // namespace lockstep::scenario

@@ -10,6 +10,6 @@ namespace lockstep::scenario {
 /// because a person cannot have meant them, such as a cut between a server and itself. A seed draws
 /// them now and then, and they must stay as they are: the label of a fault decides random numbers.
 /// For a scenario with [repro], both functions do the same.
-std::optional<Objection> check_pinned(const Scenario& scenario);
+Checked check_pinned(const Scenario& scenario);
 
 }  // namespace lockstep::scenario

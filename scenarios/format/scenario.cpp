@@ -31,15 +31,15 @@ std::vector<std::string> lettered(const char* name, std::uint32_t count) {
 
 std::optional<std::uint32_t> point_number(std::string_view name) {
     if (name == sim::after_check) name = "before-write";
-    const auto found = std::find(point_names.begin(), point_names.end(), name);
+    const auto found = std::ranges::find(point_names, name);
     if (found == point_names.end()) return std::nullopt;
     return static_cast<std::uint32_t>(found - point_names.begin());
 }
 
 std::vector<std::string> message_names() {
     std::vector<std::string> names(raft_messages.begin(), raft_messages.end());
-    names.insert(names.end(), client_requests.begin(), client_requests.end());
-    names.insert(names.end(), client_replies.begin(), client_replies.end());
+    names.append_range(client_requests);
+    names.append_range(client_replies);
     return names;
 }
 

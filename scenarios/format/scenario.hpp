@@ -395,7 +395,13 @@ Duration shortest_quiet(const Scenario& scenario);
 struct Objection {
     std::string key;
     std::string message;  ///< what was found and what was expected
+
+    /// As for Error.
+    operator std::expected<void, Objection>() const {  // NOLINT(google-explicit-constructor)
+        return std::unexpected(*this);
+    }
 };
-std::optional<Objection> check(const Scenario& scenario);
+using Checked = std::expected<void, Objection>;
+Checked check(const Scenario& scenario);
 
 }  // namespace lockstep::scenario

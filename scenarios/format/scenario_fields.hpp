@@ -58,7 +58,7 @@ std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
 Error about_sets(const std::vector<std::string>& settings, const Objection& objection);
 /// Applies settings `KEY=VALUE`, as given to --set, in their order. Checks the whole scenario after
 /// the last one. If there is an error, the scenario does not change.
-std::optional<Error> apply_sets(Scenario& scenario, const std::vector<std::string>& settings);
+Result<void> apply_sets(Scenario& scenario, const std::vector<std::string>& settings);
 
 /// Returns the expected violations whose condition the scenario meets.
 std::vector<std::string> expected_violations(const Scenario& scenario);

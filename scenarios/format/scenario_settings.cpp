@@ -44,8 +44,8 @@ std::string synonym_among(std::string_view name, const std::vector<std::string>&
     const std::size_t begin = name.starts_with("--") ? 2 : name.rfind('.') + 1;
     for (const auto& [ours, others] : table) {
         std::string meant = std::string(name.substr(0, begin)).append(ours);
-        if (std::ranges::count(split(others), name.substr(begin)) > 0 &&
-            std::ranges::count(candidates, meant) > 0)
+        if (std::ranges::contains(split(others), name.substr(begin)) &&
+            std::ranges::contains(candidates, meant))
             return meant;
     }
     return "";
@@ -92,8 +92,8 @@ bool is_property_id(std::string_view id) {
     if (dash == 0 || dash == std::string_view::npos || dash + 1 == id.size()) return false;
     const std::string_view family = id.substr(0, dash);
     const std::string_view number = id.substr(dash + 1);
-    return std::all_of(family.begin(), family.end(), [](char c) { return c >= 'A' && c <= 'Z'; }) &&
-           std::all_of(number.begin(), number.end(), [](char c) { return c >= '0' && c <= '9'; });
+    return std::ranges::all_of(family, [](char c) { return c >= 'A' && c <= 'Z'; }) &&
+           std::ranges::all_of(number, [](char c) { return c >= '0' && c <= '9'; });
 }
 
 namespace {
@@ -125,7 +125,7 @@ std::optional<std::string> stray_setting(Scenario& scenario, std::string_view ke
 }
 
 /// Applies one setting, without checking the scenario afterwards.
-std::optional<Error> set_one(Scenario& changed, std::string_view setting) {
+Result<void> set_one(Scenario& changed, std::string_view setting) {
     const std::size_t equals = setting.find('=');
     if (equals == std::string_view::npos || equals == 0)
         return Error{
@@ -133,7 +133,7 @@ std::optional<Error> set_one(Scenario& changed, std::string_view setting) {
                         setting),
             {}};
     const std::string_view key = setting.substr(0, equals);
-    if (is_retired_key(key)) return std::nullopt;
+    if (is_retired_key(key)) return {};
     if (key.starts_with("properties.")) {
         const std::string id(key.substr(11));
         std::erase_if(changed.minimum_share, [&](const auto& share) { return share.first == id; });
@@ -143,14 +143,14 @@ std::optional<Error> set_one(Scenario& changed, std::string_view setting) {
         return Error{fmt::format("--set {}: {}", key, *error), {}};
     if (const auto stray = stray_setting(changed, key))
         return Error{fmt::format("--set {}: {}", key, *stray), {}};
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> set_all(Scenario& scenario, const std::vector<std::string>& settings,
-                             std::optional<Duration> least_length) {
+Result<void> set_all(Scenario& scenario, const std::vector<std::string>& settings,
+                     std::optional<Duration> least_length) {
     Scenario changed = scenario;
     for (const std::string& setting : settings)
-        if (auto error = set_one(changed, setting)) return error;
+        if (auto done = set_one(changed, setting); !done) return done;
     if (least_length) {
         const Duration before = time_for_faults(scenario);
         const Duration after = time_for_faults(changed);
@@ -161,9 +161,9 @@ std::optional<Error> set_all(Scenario& scenario, const std::vector<std::string>&
             make_room(changed);
         }
     }
-    if (const auto objection = check(changed)) return about_sets(settings, *objection);
+    if (const auto checked = check(changed); !checked) return about_sets(settings, checked.error());
     scenario = std::move(changed);
-    return std::nullopt;
+    return {};
 }
 
 /// Compares values and not their spelling, so "1m" meets "60s".
@@ -176,7 +176,7 @@ bool meets_condition(const Scenario& scenario, const Expectation& expected) {
     // The settings of a service are kept as they were written.
     Duration one;
     Duration other;
-    return !parse(*has, one) && !parse(expected.when_value, other) && one == other;
+    return parse(*has, one) && parse(expected.when_value, other) && one == other;
 }
 
 std::vector<std::string> expected_ids(const Scenario& scenario, std::string Expectation::* id) {
@@ -203,13 +203,12 @@ Error about_sets(const std::vector<std::string>& settings, const Objection& obje
     return Error{fmt::format("{}: {}: {}", all, objection.key, objection.message), {}};
 }
 
-std::optional<Error> apply_sets(Scenario& scenario, const std::vector<std::string>& settings) {
+Result<void> apply_sets(Scenario& scenario, const std::vector<std::string>& settings) {
     return set_all(scenario, settings, std::nullopt);
 }
 
-std::optional<Error> apply_sets_with_room(Scenario& scenario,
-                                          const std::vector<std::string>& settings,
-                                          Duration least) {
+Result<void> apply_sets_with_room(Scenario& scenario, const std::vector<std::string>& settings,
+                                  Duration least) {
     return set_all(scenario, settings, least);
 }
 

@@ -43,64 +43,67 @@ struct Kinds {
 };
 
 template <class T>
-Wrong parse(std::string_view text, OrAuto<T> to) {
+Parsed parse(std::string_view text, OrAuto<T> to) {
     Duration d;
     if (text == "auto") {
         to.duration.reset();
-    } else if (parse(text, d)) {
-        return "\"auto\" or a duration such as \"10s\", \"250ms\", \"1.5s\" (ns, us, ms, s, m, h)";
+    } else if (!parse(text, d)) {
+        return std::unexpected(
+            "\"auto\" or a duration such as \"10s\", \"250ms\", \"1.5s\" (ns, us, ms, s, m, h)");
     } else {
         to.duration = d;
     }
-    return std::nullopt;
+    return {};
 }
 template <class T>
-Wrong parse(std::string_view text, OrOff<T> to) {
+Parsed parse(std::string_view text, OrOff<T> to) {
     Duration d;
     if (text == "off") {
         to.duration.reset();
-    } else if (parse(text, d)) {
-        return "\"off\" or a duration such as \"10s\", \"250ms\", \"1.5s\" (ns, us, ms, s, m, h)";
+    } else if (!parse(text, d)) {
+        return std::unexpected(
+            "\"off\" or a duration such as \"10s\", \"250ms\", \"1.5s\" (ns, us, ms, s, m, h)");
     } else {
         to.duration = d;
     }
-    return std::nullopt;
+    return {};
 }
 template <class T>
-Wrong parse(std::string_view text, OrForever<T> to) {
+Parsed parse(std::string_view text, OrForever<T> to) {
     if (text == "forever")
         to.duration = Duration::max();
-    else if (parse(text, to.duration))
-        return "\"forever\" or a duration such as \"10s\", \"250ms\", \"1.5s\"";
-    return std::nullopt;
+    else if (!parse(text, to.duration))
+        return std::unexpected("\"forever\" or a duration such as \"10s\", \"250ms\", \"1.5s\"");
+    return {};
 }
 template <class T>
-Wrong parse(std::string_view text, Kinds<T> to) {
+Parsed parse(std::string_view text, Kinds<T> to) {
     std::vector<sim::FaultKind> kinds;
     if (text != "all") {
         for (const std::string& name : split(text)) {
             sim::FaultKind kind{};
-            if (auto wrong = parse(name, kind)) return "\"all\" or a list of " + *wrong;
+            if (const auto parsed = parse(name, kind); !parsed)
+                return std::unexpected("\"all\" or a list of " + parsed.error());
             kinds.push_back(kind);
         }
-        if (kinds.empty()) return std::string("\"all\" or at least one kind of fault");
+        if (kinds.empty()) return std::unexpected("\"all\" or at least one kind of fault");
         if (const auto names = split(text);
-            std::ranges::count(names, failover.name) > 0 &&
-            std::ranges::count(names, sim::to_string(failover.kind)) == 0)
-            return std::string(
+            std::ranges::contains(names, failover.name) &&
+            !std::ranges::contains(names, sim::to_string(failover.kind)))
+            return std::unexpected(
                 R"("crash-kill" in place of "failover", because a swarm also kills other processes. )"
                 R"(To kill only the leader, write a [[fault]] with kind = "failover")");
     }
     to.kinds = kinds;
-    return std::nullopt;
+    return {};
 }
-inline Wrong parse(std::string_view text, std::string& to) {
+inline Parsed parse(std::string_view text, std::string& to) {
     to = text;
-    return std::nullopt;
+    return {};
 }
-inline Wrong parse(std::string_view text, std::vector<std::string>& to) {
+inline Parsed parse(std::string_view text, std::vector<std::string>& to) {
     to = split(text);
-    return std::nullopt;
+    return {};
 }
 
 template <class T>
@@ -196,7 +199,7 @@ struct Setter {
         if constexpr (requires { to.append("x"); } || requires { to.emplace_back("x"); })
             return name_of(shape_of(to));
         else  // "?" is never valid, so `parse` returns what is expected
-            return parse("?", to).value_or(name_of(shape_of(to)));
+            return parse("?", to).error_or(name_of(shape_of(to)));
     }
     template <class T>
     void operator()(const char* name, T&& to) {
@@ -211,8 +214,8 @@ struct Setter {
         if (!fits)
             error = fmt::format("found {}, {}; expected {}", quoted(text, shape), name_of(*shape),
                                 allowed_for(to));
-        else if (auto allowed = parse(text, to))
-            error = fmt::format("found {}; expected {}", quoted(text, shape), *allowed);
+        else if (const auto parsed = parse(text, to); !parsed)
+            error = fmt::format("found {}; expected {}", quoted(text, shape), parsed.error());
     }
 };
 

@@ -19,7 +19,7 @@ int line_of(std::string_view text, std::size_t at) {
     return 1 + static_cast<int>(std::count(text.begin(), end, '\n'));
 }
 
-std::optional<Error> refuse_bytes(std::string_view text) {
+Result<void> refuse_bytes(std::string_view text) {
     for (std::size_t i = 0; i < text.size();) {
         const std::uint8_t byte = byte_at(text, i);
         const bool line_end = byte == '\n' || (byte == '\r' && text.substr(i + 1, 1) == "\n");
@@ -34,7 +34,7 @@ std::optional<Error> refuse_bytes(std::string_view text) {
                          line_of(text, i)};
         i += length;
     }
-    return std::nullopt;
+    return {};
 }
 
 /// Returns the position after the string that begins at `i`. If the string has no end, returns the
@@ -59,7 +59,7 @@ std::size_t after_string(std::string_view text, std::size_t i) {
     return text.size();
 }
 
-std::optional<Error> refuse_nesting(std::string_view text) {
+Result<void> refuse_nesting(std::string_view text) {
     int depth = 0;
     int parts = 0;
     // toml11 needs time in proportion to the square of these numbers.
@@ -94,16 +94,16 @@ std::optional<Error> refuse_nesting(std::string_view text) {
                 fmt::format("nested deeper than {} levels", deepest_nesting), {}, line_of(text, i)};
         ++i;
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
 
-std::optional<Error> refuse_text(std::string_view text) {
+Result<void> refuse_text(std::string_view text) {
     if (text.size() > largest_file)
         return Error{fmt::format("found {} bytes; expected at most {}", text.size(), largest_file),
                      {}};
-    if (auto error = refuse_bytes(text)) return error;
+    if (auto checked = refuse_bytes(text); !checked) return checked;
     return refuse_nesting(text);
 }
 

@@ -16,6 +16,6 @@ inline constexpr int deepest_nesting = 32;  ///< of brackets, and of parts of a 
 /// characters other than tabs and line ends, and brackets or dotted keys that are nested too
 /// deeply. TOML parsers are recursive, and some abort on bytes that are not text
 /// (docs/adr/0001-toml-library.md). The error contains the line. The caller adds the file.
-std::optional<Error> refuse_text(std::string_view text);
+Result<void> refuse_text(std::string_view text);
 
 }  // namespace lockstep::scenario

@@ -123,14 +123,13 @@ private:
         const auto is_text = [](const Value& v) { return v.is_string(); };
         const auto is_table = [](const Value& v) { return v.is_table(); };
         if (is_list_of_tables(key)) {
-            if (!std::all_of(array.begin(), array.end(), is_table))
-                return refuse(key, "an array of tables");
+            if (!std::ranges::all_of(array, is_table)) return refuse(key, "an array of tables");
             lists[key] = array.size();
             for (std::size_t i = 0; i < array.size(); ++i)
                 item(array[i], fmt::format("{}[{}]", key, i + 1));
             return;
         }
-        if (!array.empty() && std::all_of(array.begin(), array.end(), is_table)) {
+        if (!array.empty() && std::ranges::all_of(array, is_table)) {
             if (!error)
                 error = Error{
                     fmt::format("[[{}]]: unknown name for a list of tables; expected [[fault]], "
@@ -140,12 +139,11 @@ private:
                     lines[key]};
             return;
         }
-        if (!std::all_of(array.begin(), array.end(), is_text))
-            return refuse(key, "an array of strings");
+        if (!std::ranges::all_of(array, is_text)) return refuse(key, "an array of strings");
         std::vector<std::string> words;
         for (const Value& word : array) words.push_back(toml::get<std::string>(word));
-        const auto list = std::ranges::find_if(
-            words, [](const std::string& word) { return word.find(',') != std::string::npos; });
+        const auto list =
+            std::ranges::find_if(words, [](const std::string& word) { return word.contains(','); });
         if (key.starts_with("draw.") && list != words.end() && !error)
             error = Error{fmt::format("{}: found \"{}\"; expected a single value, because a list "
                                       "cannot be drawn",
@@ -224,7 +222,7 @@ Error syntax_error_in(std::string_view text, const std::string& file,
     for (int number = line_of(error); number > 0; --number) std::getline(lines, line);
     const std::string message = syntax_message(error);
     const auto hint = typing_mistake(line);
-    const bool twice = message.find("already") != std::string::npos;
+    const bool twice = message.contains("already");
     return {hint && !twice ? "invalid TOML: " + *hint : message, file, line_of(error)};
 }
 
@@ -240,22 +238,23 @@ Result<Value> parse_document(std::string_view text, const std::string& file) {
 }
 
 /// Returns an error if a fault, an expectation or [repro] lacks a key that it needs.
-std::optional<Error> refuse_incomplete(const Scenario& scenario, const Flattener& file) {
-    const auto lacks = [&](const std::string& table, const char* key,
-                           const char* allowed) -> std::optional<Error> {
-        if (file.lines.contains(table + "." + key)) return std::nullopt;
+Result<void> refuse_incomplete(const Scenario& scenario, const Flattener& file) {
+    const auto require = [&](const std::string& table, const char* key,
+                             const char* allowed) -> Result<void> {
+        if (file.lines.contains(table + "." + key)) return {};
         return Error{fmt::format("{}: \"{}\" is missing; expected {}", table, key, allowed),
                      {},
                      line_for(file.lines, table)};
     };
     for (std::size_t i = 1; i <= scenario.faults.size(); ++i) {
         const std::string table = fmt::format("fault[{}]", i);
-        if (auto error = lacks(table, "kind", "a kind of fault")) return error;
+        if (auto found = require(table, "kind", "a kind of fault"); !found) return found;
         const bool is_failover = std::ranges::any_of(file.entries, [&](const Entry& entry) {
             return entry.field.value == failover.name && entry.field.key == table + ".kind";
         });
-        if (auto error = lacks(table, "aim", "a process, a role or a group"); error && !is_failover)
-            return error;
+        if (auto found = require(table, "aim", "a process, a role or a group");
+            !found && !is_failover)
+            return found;
         if (const std::string aim = sim::to_string(scenario.faults[i - 1].aim);
             is_failover && aim != "leader")
             return Error{fmt::format("{}.aim: found \"{}\", but a failover hits the leader; leave "
@@ -275,7 +274,8 @@ std::optional<Error> refuse_incomplete(const Scenario& scenario, const Flattener
                 {},
                 line_for(file.lines, table + ".aim")};
         for (const auto& key : needed_fault_keys(scenario.faults[i - 1].kind))
-            if (auto error = lacks(table, key.name, key.what); error && !is_failover) return error;
+            if (auto found = require(table, key.name, key.what); !found && !is_failover)
+                return found;
         if (file.lines.contains(table + ".when") &&
             waits("event") + waits("point") + waits("message") + waits("disk") != 1)
             return Error{table + ".when: expected exactly one of event, point, message and disk",
@@ -284,17 +284,21 @@ std::optional<Error> refuse_incomplete(const Scenario& scenario, const Flattener
     }
     for (std::size_t i = 1; i <= scenario.operations.size(); ++i) {
         const std::string table = fmt::format("operation[{}]", i);
-        if (auto error = lacks(table, "kind", "add, remove, replace or transfer")) return error;
+        if (auto found = require(table, "kind", "add, remove, replace or transfer"); !found)
+            return found;
         if (scenario.operations[i - 1].kind == OperationKind::Add) continue;
-        if (auto error = lacks(table, "aim", "a server, leader or follower")) return error;
+        if (auto found = require(table, "aim", "a server, leader or follower"); !found)
+            return found;
     }
     for (std::size_t i = 1; i <= scenario.expect.size(); ++i) {
         const std::string table = fmt::format("expect[{}]", i);
         if (!scenario.expect[i - 1].held.empty()) continue;
-        if (auto error = lacks(table, "violated", R"(a property's id as "violated" or as "held")"))
-            return error;
+        if (auto found =
+                require(table, "violated", R"(a property's id as "violated" or as "held")");
+            !found)
+            return found;
     }
-    if (!file.lines.contains("repro")) return std::nullopt;
+    if (!file.lines.contains("repro")) return {};
     for (const auto& [key, what] :
          {std::pair{"seed", "a number"},
           {"plan_epoch", "a number"},
@@ -303,8 +307,8 @@ std::optional<Error> refuse_incomplete(const Scenario& scenario, const Flattener
           {"content", "sixteen hex digits"},
           {"build", "sixteen hex digits, or \"\""},
           {"version", "the version of the program that wrote this table"}})
-        if (auto error = lacks("repro", key, what)) return error;
-    return std::nullopt;
+        if (auto found = require("repro", key, what); !found) return found;
+    return {};
 }
 
 /// True if the entry is the kind of a fault. `fill` sets the kinds first, because the kind of a
@@ -328,7 +332,7 @@ void use_defaults(Flattener& file) {
 }
 
 /// Checks the table [lockstepd], and drops it. scenarios/format/variants.hpp reads it.
-std::optional<Error> drop_variant(Flattener& file) {
+Result<void> drop_variant(Flattener& file) {
     const auto of_variant = [](const Entry& entry) {
         return entry.field.key.starts_with("lockstepd.");
     };
@@ -341,12 +345,11 @@ std::optional<Error> drop_variant(Flattener& file) {
             key + R"(: expected set = ["KEY=VALUE", ...] or cannot = "REASON")", {}, entry.line};
     }
     std::erase_if(file.entries, of_variant);
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> fill(Scenario& scenario, Flattener& file,
-                          const std::vector<std::string>& sets = {}) {
-    if (auto error = drop_variant(file)) return error;
+Result<void> fill(Scenario& scenario, Flattener& file, const std::vector<std::string>& sets = {}) {
+    if (auto done = drop_variant(file); !done) return done;
     // tools/repro/command/claim.hpp reads this table.
     std::erase_if(file.entries,
                   [](const Entry& entry) { return entry.field.key.starts_with("claim."); });
@@ -377,7 +380,7 @@ std::optional<Error> fill(Scenario& scenario, Flattener& file,
             }
         if (error) return Error{fmt::format("{}: {}", key, *error), {}, entry.line};
     }
-    if (auto error = refuse_incomplete(scenario, file)) return error;
+    if (auto checked = refuse_incomplete(scenario, file); !checked) return checked;
     for (std::size_t i = 0; i < scenario.faults.size(); ++i) {
         const std::string prefix = fmt::format("fault[{}].", i + 1);
         for (const Entry& entry : file.entries) {
@@ -387,7 +390,7 @@ std::optional<Error> fill(Scenario& scenario, Flattener& file,
             if (error) return Error{fmt::format("{}: {}", entry.field.key, *error), {}, entry.line};
         }
     }
-    return std::nullopt;
+    return {};
 }
 
 Result<std::string> read_text(const std::string& path, std::string_view what) {
@@ -408,7 +411,7 @@ Result<Flattener> flattened(std::string_view text, const std::string& file) {
         return error;
     };
     if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
-    if (auto error = refuse_text(text)) return in_file(*error);
+    if (const auto checked = refuse_text(text); !checked) return in_file(checked.error());
     Result<Value> document = parse_document(text, file);
     if (!document) return document.error();
     Flattener flat;
@@ -421,15 +424,14 @@ Result<Flattener> flattened(std::string_view text, const std::string& file) {
 Result<Scenario> scenario_of(Flattener& file, const Surroundings& around) {
     Scenario scenario;
     scenario.service = around.service;
-    if (auto error = fill(scenario, file, around.sets)) return *std::move(error);
+    if (const auto done = fill(scenario, file, around.sets); !done) return done.error();
     if (!file.lines.contains("run.faults_for")) make_room(scenario);
     return scenario;
 }
 
-std::optional<Objection> objection_to(const Scenario& scenario, const Surroundings& around) {
-    const auto objection = check(scenario);
-    return objection || around.check_service == nullptr ? objection
-                                                        : around.check_service(scenario);
+Checked check_in_surroundings(const Scenario& scenario, const Surroundings& around) {
+    auto checked = check(scenario);
+    return !checked || around.check_service == nullptr ? checked : around.check_service(scenario);
 }
 
 /// A validation error can name a key that the file does not set, if another entry conflicts with
@@ -439,18 +441,18 @@ const Entry* cause_of(const Objection& objection, const Flattener& file,
                       const Surroundings& around) {
     if (file.lines.contains(objection.key)) return nullptr;
     const auto is_named = [&](const Entry& entry) {
-        return entry.field.key.find('.') != std::string::npos &&
-               objection.message.find(entry.field.key) != std::string::npos;
+        return entry.field.key.contains('.') && objection.message.contains(entry.field.key);
     };
     if (std::ranges::any_of(file.entries, is_named)) return nullptr;
     for (std::size_t i = 0; i < file.entries.size(); ++i) {
-        if (file.entries[i].field.key.find('[') != std::string::npos) continue;
+        if (file.entries[i].field.key.contains('[')) continue;
         Flattener fewer = file;
         fewer.entries.erase(fewer.entries.begin() + static_cast<std::ptrdiff_t>(i));
         const auto scenario = scenario_of(fewer, around);
         if (!scenario) continue;
-        const auto other = objection_to(scenario.value(), around);
-        if (!other || other->key != objection.key || other->message != objection.message)
+        const auto other = check_in_surroundings(scenario.value(), around);
+        if (other || other.error().key != objection.key ||
+            other.error().message != objection.message)
             return &file.entries[i];
     }
     return nullptr;
@@ -488,7 +490,8 @@ Result<FaultFile> load_fault_file(const std::string& path) {
     std::erase_if(flat.entries, [&](const Entry& entry) { return is_other(entry.field.key); });
     std::erase_if(flat.lines, [&](const auto& line) { return is_other(line.first); });
     Scenario holder;
-    if (auto error = fill(holder, flat)) return Error{error->message, path, error->line};
+    if (const auto done = fill(holder, flat); !done)
+        return Error{done.error().message, path, done.error().line};
     if (has_frequencies(holder))
         return Error{"\"frequency\" has no effect here; give each fault a time with \"at\"", path};
     file.faults = std::move(holder.faults);
@@ -519,17 +522,19 @@ Result<Scenario> parse_scenario(std::string_view text, const std::string& file,
     Scenario& scenario = made.value();
     if (scenario.name.empty()) scenario.name = name_of_file(file);
     scenario.story = story_of(text);
-    const auto objection = around.sets.empty() ? objection_to(scenario, around) : std::nullopt;
-    if (!objection) return made;
-    if (const Entry* cause = cause_of(*objection, flat, around))
+    if (!around.sets.empty()) return made;
+    const auto checked = check_in_surroundings(scenario, around);
+    if (checked) return made;
+    const Objection& objection = checked.error();
+    if (const Entry* cause = cause_of(objection, flat, around))
         return Error{fmt::format("{}: {}. The file does not set this key, but {} depends on it",
-                                 objection->key, objection->message, cause->field.key),
+                                 objection.key, objection.message, cause->field.key),
                      file, cause->line};
-    std::string message = objection->message;
+    std::string message = objection.message;
     for (const Entry& entry : flat.entries)
-        if (entry.field.key == objection->key) message = as_written(message, entry.field.value);
-    return Error{fmt::format("{}: {}", objection->key, message), file,
-                 line_for(flat.lines, objection->key)};
+        if (entry.field.key == objection.key) message = as_written(message, entry.field.value);
+    return Error{fmt::format("{}: {}", objection.key, message), file,
+                 line_for(flat.lines, objection.key)};
 }
 
 Result<Scenario> load_scenario(const std::string& path, const Surroundings& around) {

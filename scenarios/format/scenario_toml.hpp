@@ -17,7 +17,7 @@ namespace lockstep::scenario {
 struct Surroundings {
     std::string service = "raft";  ///< for scenarios that name no service
     /// An additional check. Called only if `check` finds no error.
-    std::optional<Objection> (*check_service)(const Scenario&) = nullptr;
+    Checked (*check_service)(const Scenario&) = nullptr;
     /// Settings (KEY=VALUE) that the caller will pass to apply_sets(). They may repair the file. So
     /// if there are any, the keys that they replace may have any value, and `check` does not run.
     std::vector<std::string> sets = {};

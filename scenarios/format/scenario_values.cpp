@@ -26,8 +26,8 @@ std::optional<std::int64_t> scaled(std::string_view digits, std::int64_t unit) {
     const std::string_view whole = digits.substr(0, point);
     const std::string_view part = point == std::string_view::npos ? "" : digits.substr(point + 1);
     if (whole.empty() || (point != std::string_view::npos && part.empty())) return std::nullopt;
-    if (!std::all_of(whole.begin(), whole.end(), is_digit) ||
-        !std::all_of(part.begin(), part.end(), is_digit) || whole.size() > 18 || part.size() > 9)
+    if (!std::ranges::all_of(whole, is_digit) || !std::ranges::all_of(part, is_digit) ||
+        whole.size() > 18 || part.size() > 9)
         return std::nullopt;
     __int128 value = 0;
     for (const char c : whole) value = value * 10 + (c - '0');
@@ -59,16 +59,16 @@ std::optional<std::int64_t> measured(
 }
 
 template <class E, std::size_t n>
-Wrong parse_name(std::string_view text, const std::array<std::string_view, n>& names, E& to) {
+Parsed parse_name(std::string_view text, const std::array<std::string_view, n>& names, E& to) {
     std::string allowed;
     for (std::size_t i = 0; i < n; ++i) {
         if (names[i] == text) {
             to = static_cast<E>(i);
-            return std::nullopt;
+            return {};
         }
         allowed += fmt::format("{}\"{}\"", i == 0 ? "" : i + 1 == n ? " or " : ", ", names[i]);
     }
-    return allowed;
+    return std::unexpected(allowed);
 }
 
 constexpr std::array<std::string_view, 3> fencings{"fenced", "write_only", "none"};
@@ -91,60 +91,64 @@ std::string name_in(const std::array<std::string_view, n>& names, E v) {
 
 }  // namespace
 
-Wrong parse(std::string_view text, Duration& to) {
+Parsed parse(std::string_view text, Duration& to) {
     const std::optional<Duration> length = text::read_length(text);
-    if (!length) return "a duration such as \"10s\", \"250ms\", \"1.5s\" (ns, us, ms, s, m, h)";
+    if (!length)
+        return std::unexpected(
+            "a duration such as \"10s\", \"250ms\", \"1.5s\" (ns, us, ms, s, m, h)");
     to = *length;
-    return std::nullopt;
+    return {};
 }
 
-Wrong parse(std::string_view text, DurationRange& to) {
+Parsed parse(std::string_view text, DurationRange& to) {
     const std::size_t dots = text.find("..");
     DurationRange range;
-    const bool bad = parse(text.substr(0, dots), range.min) || text.find("...") != text.npos;
+    const bool bad = !parse(text.substr(0, dots), range.min) || text.contains("...");
     range.max = range.min;
-    if (bad || (dots != std::string_view::npos && parse(text.substr(dots + 2), range.max)))
-        return "a duration such as \"10s\" or a range such as \"2s..5s\" (ns, us, ms, s, m, h)";
+    if (bad || (dots != std::string_view::npos && !parse(text.substr(dots + 2), range.max)))
+        return std::unexpected(
+            "a duration such as \"10s\" or a range such as \"2s..5s\" (ns, us, ms, s, m, h)");
     to = range;
-    return std::nullopt;
+    return {};
 }
 
-Wrong parse(std::string_view text, Ppm& to) {
+Parsed parse(std::string_view text, Ppm& to) {
     constexpr std::array<std::pair<std::string_view, std::int64_t>, 2> units{
         {{"%", 10'000}, {"ppm", 1}}};
     const auto ppm = measured(text, units);
     if (!ppm)
-        return "a percentage such as \"1%\" or \"0.02%\" (at most four decimals), or \"200ppm\"";
+        return std::unexpected(
+            "a percentage such as \"1%\" or \"0.02%\" (at most four decimals), or \"200ppm\"");
     to = {*ppm};
-    return std::nullopt;
+    return {};
 }
 
-Wrong parse(std::string_view text, std::uint64_t& to) {
-    if (text.empty() || !std::all_of(text.begin(), text.end(), is_digit))
-        return "a whole number, not negative";
+Parsed parse(std::string_view text, std::uint64_t& to) {
+    if (text.empty() || !std::ranges::all_of(text, is_digit))
+        return std::unexpected("a whole number, not negative");
     // A number that is too large to store is above every limit. `check` refuses it with a better
     // message (see as_written).
     const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), to);
     if (failed == std::errc::result_out_of_range) to = UINT64_MAX;
-    return std::nullopt;
+    return {};
 }
 
-Wrong parse(std::string_view text, std::uint32_t& to) {
+Parsed parse(std::string_view text, std::uint32_t& to) {
     std::uint64_t value = 0;
-    if (auto wrong = parse(text, value)) return wrong;
+    if (auto parsed = parse(text, value); !parsed) return parsed;
     to = static_cast<std::uint32_t>(std::min<std::uint64_t>(value, UINT32_MAX));
-    return std::nullopt;
+    return {};
 }
 
-Wrong parse(std::string_view text, CountRange& to) {
+Parsed parse(std::string_view text, CountRange& to) {
     const std::size_t dots = text.find("..");
     CountRange range;
-    const bool bad = parse(text.substr(0, dots), range.min).has_value();
+    const bool bad = !parse(text.substr(0, dots), range.min);
     range.max = range.min;
-    if (bad || (dots != std::string_view::npos && parse(text.substr(dots + 2), range.max)))
-        return "a whole number such as 100 or a range such as \"5..1000\"";
+    if (bad || (dots != std::string_view::npos && !parse(text.substr(dots + 2), range.max)))
+        return std::unexpected("a whole number such as 100 or a range such as \"5..1000\"");
     to = range;
-    return std::nullopt;
+    return {};
 }
 
 std::string as_written(std::string message, std::string_view text) {
@@ -156,53 +160,54 @@ std::string as_written(std::string message, std::string_view text) {
     return message;
 }
 
-Wrong parse(std::string_view text, bool& to) {
-    if (text != "true" && text != "false") return "true or false";
+Parsed parse(std::string_view text, bool& to) {
+    if (text != "true" && text != "false") return std::unexpected("true or false");
     to = text == "true";
-    return std::nullopt;
+    return {};
 }
 
-Wrong parse(std::string_view text, Fencing& to) {
+Parsed parse(std::string_view text, Fencing& to) {
     return parse_name(text, fencings, to);
 }
-Wrong parse(std::string_view text, LinkChoice& to) {
+Parsed parse(std::string_view text, LinkChoice& to) {
     return parse_name(text, link_choices, to);
 }
-Wrong parse(std::string_view text, Switch& to) {
+Parsed parse(std::string_view text, Switch& to) {
     return parse_name(text, switches, to);
 }
-Wrong parse(std::string_view text, WorkloadKind& to) {
+Parsed parse(std::string_view text, WorkloadKind& to) {
     return parse_name(text, workloads, to);
 }
-Wrong parse(std::string_view text, Mistake& to) {
+Parsed parse(std::string_view text, Mistake& to) {
     return parse_name(text, mistakes, to);
 }
-Wrong parse(std::string_view text, ResourceKind& to) {
+Parsed parse(std::string_view text, ResourceKind& to) {
     return parse_name(text, resources, to);
 }
-Wrong parse(std::string_view text, Budget& to) {
+Parsed parse(std::string_view text, Budget& to) {
     return parse_name(text, budgets, to);
 }
-Wrong parse(std::string_view text, OperationKind& to) {
+Parsed parse(std::string_view text, OperationKind& to) {
     return parse_name(text, operation_kinds, to);
 }
-Wrong parse(std::string_view text, sim::Direction& to) {
+Parsed parse(std::string_view text, sim::Direction& to) {
     return parse_name(text, directions, to);
 }
-Wrong parse(std::string_view text, sim::ClockMode& to) {
+Parsed parse(std::string_view text, sim::ClockMode& to) {
     return parse_name(text, clock_modes, to);
 }
 
-Wrong parse(std::string_view text, sim::FaultKind& to) {
+Parsed parse(std::string_view text, sim::FaultKind& to) {
     for (const FaultAlias& alias : fault_aliases)
         if (text == alias.name) text = sim::to_string(alias.kind);
     std::array<std::string_view, sim::fault_kinds> names;
     for (std::size_t i = 0; i < names.size(); ++i)
         names[i] = sim::to_string(static_cast<sim::FaultKind>(i));
-    Wrong wrong = parse_name(text, names, to);
-    if (!wrong) return wrong;
-    if (const auto hint = fault_meant_by(text)) return "Lockstep's names of faults: " + *hint;
-    return wrong;
+    Parsed parsed = parse_name(text, names, to);
+    if (parsed) return parsed;
+    if (const auto hint = fault_meant_by(text))
+        return std::unexpected("Lockstep's names of faults: " + *hint);
+    return parsed;
 }
 
 std::string text_of(Duration d) {
@@ -259,14 +264,11 @@ std::string text_of(sim::ClockMode v) {
 
 sim::Aim aim_of(std::string_view name) {
     if (name == "trigger") return {sim::Aim::By::Trigger, ""};
-    if (name.find(',') != std::string_view::npos)
-        return {sim::Aim::By::Several, joined(split(name), ",")};
-    if (name.starts_with("zone-") ||
-        std::find(group_names.begin(), group_names.end(), name) != group_names.end())
+    if (name.contains(',')) return {sim::Aim::By::Several, joined(split(name), ",")};
+    if (name.starts_with("zone-") || std::ranges::contains(group_names, name))
         return {sim::Aim::By::Group, std::string(name)};
     const auto is = [name](const char* other) { return name == other; };
-    const bool role = std::any_of(role_names.begin(), role_names.end(), is) ||
-                      std::any_of(drawn_aims.begin(), drawn_aims.end(), is);
+    const bool role = std::ranges::any_of(role_names, is) || std::ranges::any_of(drawn_aims, is);
     return {role ? sim::Aim::By::Role : sim::Aim::By::Process, std::string(name)};
 }
 

@@ -21,20 +21,21 @@ Variant variant_of(std::string_view text) {
     return keys ? variant_of(keys.value()) : Variant();
 }
 
-std::optional<Error> move_to_node(Scenario& scenario, const Variant& variant,
-                                  const std::string& node, const std::string& file) {
+Result<void> move_to_node(Scenario& scenario, const Variant& variant, const std::string& node,
+                          const std::string& file) {
     if (!variant.cannot.empty())
         return Error{fmt::format("scenario {} does not apply to lockstepd: {}; run it with the "
                                  "service {}",
                                  scenario.name, variant.cannot, scenario.service),
                      file, variant.line};
     scenario.service = node;
-    if (variant.sets.empty()) return std::nullopt;
-    std::optional<Error> error = apply_sets(scenario, variant.sets);
-    if (!error) return std::nullopt;
+    if (variant.sets.empty()) return {};
+    auto applied = apply_sets(scenario, variant.sets);
+    if (applied) return {};
+    std::string& message = applied.error().message;
     constexpr std::string_view option = "--set";
-    if (error->message.starts_with(option)) error->message.erase(0, option.size());
-    return Error{"lockstepd.set" + error->message, file, variant.line};
+    if (message.starts_with(option)) message.erase(0, option.size());
+    return Error{"lockstepd.set" + message, file, variant.line};
 }
 
 }  // namespace lockstep::scenario

@@ -30,7 +30,7 @@ Variant variant_of(std::string_view text);
 
 /// Gives the scenario the service `node`, which is this program's name for `lockstepd`. An error
 /// names `file`.
-std::optional<Error> move_to_node(Scenario& scenario, const Variant& variant,
-                                  const std::string& node, const std::string& file);
+Result<void> move_to_node(Scenario& scenario, const Variant& variant, const std::string& node,
+                          const std::string& file);
 
 }  // namespace lockstep::scenario

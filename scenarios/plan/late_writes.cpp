@@ -53,7 +53,7 @@ private:
     /// Picks one of `kinds` at random, leaving out those that the scenario does not allow.
     std::optional<sim::FaultKind> one_of(std::vector<sim::FaultKind> kinds) {
         std::erase_if(kinds, [&](sim::FaultKind kind) {
-            return !swarm_.kinds.empty() && std::ranges::count(swarm_.kinds, kind) == 0;
+            return !swarm_.kinds.empty() && !std::ranges::contains(swarm_.kinds, kind);
         });
         if (kinds.empty()) return std::nullopt;
         return kinds[draws_.below(kinds.size())];
@@ -153,7 +153,7 @@ void draw_late_writes(const Scenario& scenario, const Vocabulary& words, Resolve
     const std::optional<Swarm> swarm = std::ranges::any_of(scenario.draws, is_of_swarm)
                                            ? choose(scenario, run.seed, notes).swarm
                                            : scenario.swarm;
-    if (swarm) LateWrites(run, *swarm, std::ranges::count(words.roles, "leader") > 0).draw();
+    if (swarm) LateWrites(run, *swarm, std::ranges::contains(words.roles, "leader")).draw();
 }
 
 }  // namespace lockstep::scenario

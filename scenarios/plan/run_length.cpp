@@ -111,7 +111,7 @@ Duration time_for_listed_values(const Scenario& scenario) {
 void take_longest(Scenario& scenario, const Choice& choice) {
     std::optional<Duration> longest;
     for (const std::string& value : choice.values)
-        if (DurationRange range; !parse(value, range))
+        if (DurationRange range; parse(value, range))
             longest = std::max(longest.value_or(range.max), range.max);
     if (longest) (void)set_value(scenario, choice.key, text_of(*longest));
 }
@@ -186,7 +186,7 @@ Duration time_for_checks(const Scenario& scenario) {
 }
 
 void make_room(Scenario& scenario) {
-    if (scenario.repro || std::ranges::count(scenario.draws, "run.faults_for", &Choice::key) > 0)
+    if (scenario.repro || std::ranges::contains(scenario.draws, "run.faults_for", &Choice::key))
         return;
     scenario.run.faults_for =
         std::max(scenario.run.faults_for, in_whole_seconds(time_for_faults(scenario)));

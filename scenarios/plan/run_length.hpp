@@ -19,8 +19,8 @@ void make_room(Scenario& scenario);
 
 /// Like apply_sets(), but fits `run.faults_for` to what the settings have made longer or shorter.
 /// Never shortens the run below `least`.
-std::optional<Error> apply_sets_with_room(Scenario& scenario,
-                                          const std::vector<std::string>& settings, Duration least);
+Result<void> apply_sets_with_room(Scenario& scenario, const std::vector<std::string>& settings,
+                                  Duration least);
 
 /// Returns the smallest `run.faults_for` that gives all faults and the workload enough time.
 Duration time_for_faults(const Scenario& scenario);

@@ -134,7 +134,7 @@ private:
 
     /// Chooses this server for the next call, or the next in the list if it is not there.
     void go_to(sim::ProcessId server) {
-        const auto found = std::find(servers_.begin(), servers_.end(), server);
+        const auto found = std::ranges::find(servers_, server);
         if (found == servers_.end())
             next_ = (next_ + 1) % servers_.size();
         else

@@ -112,7 +112,7 @@ bool GuestClient::renew_all() {
     // Grants can begin and end while `renew` blocks.
     const FlatMap<LockId, Held> before = held_;
     for (const auto& [lock, held] : before) {
-        const auto still_held = [&, session = held.session, lock = lock] {
+        const auto still_held = [&, session = held.session] {
             const Held* now = held_.find(lock);
             return now != nullptr && now->session == session && now->renewed;
         };

@@ -10,8 +10,8 @@ std::optional<SettingObjection> check_settings(
     const std::vector<std::pair<std::string, std::string>>& given,
     const std::vector<SettingFace>& known) {
     for (const auto& [name, text] : given) {
-        const auto setting = std::find_if(known.begin(), known.end(),
-                                          [&](const SettingFace& s) { return s.name == name; });
+        const auto setting =
+            std::ranges::find_if(known, [&](const SettingFace& s) { return s.name == name; });
         if (setting == known.end()) {
             std::string names;
             for (const SettingFace& s : known) names += (names.empty() ? "" : ", ") + s.name;

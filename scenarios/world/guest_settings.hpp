@@ -59,8 +59,9 @@ struct Setting {
         T value = by_default;
         for (const auto& [key, text] : settings.service_settings)
             if (key == name) {
-                const auto wrong = scenario::parse(text, value);
-                LOCKSTEP_ASSERT(!wrong, "{} = {}: expected {}", key, text, *wrong);
+                const auto parsed = scenario::parse(text, value);
+                LOCKSTEP_ASSERT(parsed.has_value(), "{} = {}: expected {}", key, text,
+                                parsed.error());
             }
         return value;
     }
@@ -68,7 +69,7 @@ struct Setting {
         return {name, text_of(by_default), meaning,
                 [least = least, most = most](std::string_view text) -> std::optional<std::string> {
                     T value{};
-                    if (auto wrong = scenario::parse(text, value)) return wrong;
+                    if (auto parsed = scenario::parse(text, value); !parsed) return parsed.error();
                     if (value >= least && value <= most) return std::nullopt;
                     return most == highest<T>() ? text_of(least) + " or more"
                                                 : text_of(least) + " to " + text_of(most);

@@ -61,9 +61,7 @@ public:
     /// Fills in the service's own defaults, after the scenario's file and `--set` were read.
     virtual void complete(scenario::Scenario& /*scenario*/, const IsSetByUser& /*is_set*/) const {}
     /// Refuses settings that the service would ignore.
-    virtual std::optional<scenario::Objection> check(const scenario::Scenario& /*scenario*/) const {
-        return std::nullopt;
-    }
+    virtual scenario::Checked check(const scenario::Scenario& /*scenario*/) const { return {}; }
     /// Changes what a seed has drawn from the scenario.
     virtual void fit(scenario::Resolved& /*settings*/, const scenario::Scenario& /*from*/) const {}
 

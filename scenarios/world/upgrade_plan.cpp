@@ -74,7 +74,7 @@ std::vector<std::string> gaps_of_base() {
     std::vector<std::string> settings;
     const std::string_view known = lockstep_base_settings();
 #define ADD(name, field) \
-    if (known.find(" " name " ") == known.npos) settings.emplace_back(name);
+    if (!known.contains(" " name " ")) settings.emplace_back(name);
     LOCKSTEP_BASE_SETTINGS(ADD)
 #undef ADD
     std::vector<std::string> gaps;
@@ -91,7 +91,7 @@ bool needs_base(const scenario::Scenario& scenario) {
     const std::string course = service_setting(scenario, upgrade.name);
     return service_setting(scenario, versions.name) != "new" &&
            ((!course.empty() && course != "none") ||
-            std::ranges::count(scenario.draws, upgrade_key, &scenario::Choice::key) > 0);
+            std::ranges::contains(scenario.draws, upgrade_key, &scenario::Choice::key));
 }
 
 void name_base(scenario::Scenario& scenario) {
@@ -99,8 +99,8 @@ void name_base(scenario::Scenario& scenario) {
         (void)scenario::set_value(scenario, base_key, linked_base());
 }
 
-std::optional<scenario::Objection> check_base(const scenario::Scenario& scenario) {
-    if (!needs_base(scenario)) return std::nullopt;
+scenario::Checked check_base(const scenario::Scenario& scenario) {
+    if (!needs_base(scenario)) return {};
     const std::string named = service_setting(scenario, "base");
     const std::string linked = linked_base();
     if (linked.empty() || !(linked.starts_with(named) || named.starts_with(linked)))
@@ -110,7 +110,7 @@ std::optional<scenario::Objection> check_base(const scenario::Scenario& scenario
                         "lacks; type `script/gate {} --exec` in place of `lockstep`",
                         named.empty() ? "another commit" : "commit " + named,
                         named.empty() ? "BASE" : named)};
-    return std::nullopt;
+    return {};
 }
 
 PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,

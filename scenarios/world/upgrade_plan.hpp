@@ -54,7 +54,7 @@ bool needs_base(const scenario::Scenario& scenario);
 /// already has a value, or if the scenario tests no upgrade.
 void name_base(scenario::Scenario& scenario);
 /// Returns an error if the scenario needs an older commit that is not linked into this program.
-std::optional<scenario::Objection> check_base(const scenario::Scenario& scenario);
+scenario::Checked check_base(const scenario::Scenario& scenario);
 
 /// The plan for a server from one start to the next stop: which version it runs, and when it stops.
 struct PlannedLife {

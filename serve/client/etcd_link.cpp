@@ -66,7 +66,7 @@ void EtcdLink::carry_out(HttpClient& client) {
         const etcd::RequestId id = sending.id;
         open_.emplace(id, std::move(sending));
     }
-    warnings.insert(warnings.end(), traffic.warnings.begin(), traffic.warnings.end());
+    warnings.append_range(traffic.warnings);
 }
 
 void EtcdLink::take(HttpClient& client, etcd::RequestId id, const HttpAnswer& http) {

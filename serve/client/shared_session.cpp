@@ -177,9 +177,9 @@ bool SharedSession::after_step(const Courier::Trouble& last, bool has_failed) {
     for (const holder::News& news : session_.take_news())
         if (!closing_) on(news, last);
     stepped_.notify_all();
-    if (std::ranges::count(talker_.effects.notices, holder::Notice::StillTrying) > 0)
+    if (std::ranges::contains(talker_.effects.notices, holder::Notice::StillTrying))
         warn_later(last.text() + "; still trying");
-    if (std::ranges::count(talker_.effects.notices, holder::Notice::OtherCluster) > 0)
+    if (std::ranges::contains(talker_.effects.notices, holder::Notice::OtherCluster))
         warn_later(last.text());
     for (const std::string& warning : talker_.take_warnings()) warn_later(warning);
     return !session_.is_closed() && !lets_lease_expire_;

@@ -63,9 +63,9 @@ bool SharedWatcher::after_step(const Courier::Trouble& trouble) {
         caller.last_trouble = trouble.text();
         caller.ended.notify_one();
     }
-    if (std::ranges::count(talker_.effects.notices, holder::Notice::StillTrying) > 0)
+    if (std::ranges::contains(talker_.effects.notices, holder::Notice::StillTrying))
         warn_(trouble.text() + "; still trying");
-    if (std::ranges::count(talker_.effects.notices, holder::Notice::OtherCluster) > 0)
+    if (std::ranges::contains(talker_.effects.notices, holder::Notice::OtherCluster))
         warn_(trouble.text());
     return !closing_;
 }

@@ -49,7 +49,7 @@ std::string loader_path() {
     const std::string program = std::filesystem::canonical("/proc/self/exe", error);
     std::vector<std::string> words{std::string(loader_title), program, std::string(guardian_word),
                                    std::to_string(wrapper.get()), job.lock};
-    words.insert(words.end(), job.command.begin(), job.command.end());
+    words.append_range(job.command);
     std::vector<char*> pointers(words.size() + 1);
     for (std::size_t i = 0; i < words.size(); ++i) pointers[i] = words[i].data();
     // The loader would not give the program the capabilities of its file.

@@ -60,7 +60,7 @@ std::set<PipeId> pipes_of(const std::vector<pid_t>& processes, mode_t access) {
 }  // namespace
 
 bool Leftovers::is_in_session(pid_t process) const {
-    return std::ranges::count(sessions_, getsid(process)) > 0;
+    return std::ranges::contains(sessions_, getsid(process));
 }
 
 void Leftovers::look(pid_t witness) {

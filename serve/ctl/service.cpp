@@ -37,8 +37,8 @@ std::string in_our_words(std::string reason) {
 bool is_refusal(const Json& body) {
     const auto items = body.items();
     return body.contains("error") && body.at("error").is_string() &&
-           std::all_of(items.begin(), items.end(),
-                       [](const auto& item) { return holder::can_be_in_refusal(item.key()); });
+           std::ranges::all_of(
+               items, [](const auto& item) { return holder::can_be_in_refusal(item.key()); });
 }
 
 /// Without a `member`, any object with status 200 is a success.

@@ -215,7 +215,7 @@ void add_binding_warnings(const Json& members, std::vector<std::string>& warning
     const auto binds = [](const Json& member) {
         return member.contains("view") && member.at("view").value("bindsHolders", false);
     };
-    if (std::none_of(members.begin(), members.end(), binds)) return;
+    if (std::ranges::none_of(members, binds)) return;
     for (const Json& member : members) {
         if (!member.contains("view") || binds(member)) continue;
         warnings.push_back(fmt::format(
@@ -291,9 +291,9 @@ Exit show_status(const Options& options) {
     mark_stragglers(service, first.at("cluster"), members);
     const std::uint64_t shards = first.at("groups").size();
     const std::int64_t spare = spare_voters(members, shards);
-    const bool healthy = !members.empty() &&
-                         std::all_of(members.begin(), members.end(),
-                                     [&](const Json& m) { return trouble_of(m, shards).empty(); });
+    const bool healthy = !members.empty() && std::ranges::all_of(members, [&](const Json& m) {
+        return trouble_of(m, shards).empty();
+    });
     const Json status = {{"cluster", first.at("cluster")},
                          {"shards", first.at("shards")},
                          {"healthy", healthy},

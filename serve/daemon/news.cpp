@@ -19,7 +19,7 @@ std::string members_text(const raft::Membership& membership, NodeId self) {
         text += fmt::format(" {}{}{}{},", member.id.value, member.address.empty() ? "" : " at ",
                             member.address, member.votes ? "" : " (learner)");
     text.pop_back();
-    if (std::ranges::count(membership.retired, self) > 0)
+    if (std::ranges::contains(membership.retired, self))
         text += "; this server was removed, and can be stopped";
     return text;
 }

@@ -34,7 +34,7 @@ Result<std::string> read_document(const std::string& path, std::size_t most) {
     return text;
 }
 
-std::optional<Error> check_json_nesting(std::string_view json) {
+Result<void> check_json_nesting(std::string_view json) {
     std::size_t depth = 0;
     int line = 1;
     bool in_text = false;
@@ -50,7 +50,7 @@ std::optional<Error> check_json_nesting(std::string_view json) {
                 fmt::format("the values are nested more than {} levels deep", limits::nesting), "",
                 line};
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace lockstep::input

@@ -16,6 +16,6 @@ Result<std::string> read_document(const std::string& path, std::size_t most = li
 
 /// Returns an error with its line if the JSON text is nested deeper than limits::nesting. Call this
 /// before building a tree: copying, comparing and printing a tree are recursive.
-std::optional<Error> check_json_nesting(std::string_view json);
+Result<void> check_json_nesting(std::string_view json);
 
 }  // namespace lockstep::input

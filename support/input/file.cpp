@@ -45,7 +45,7 @@ std::vector<std::string> paths_of_argument(const std::string& argument) {
         const std::vector<std::string> matches = paths_matching(part);
         any_found = any_found || !matches.empty();
         if (matches.empty() && !part.empty()) paths.push_back(part);
-        paths.insert(paths.end(), matches.begin(), matches.end());
+        paths.append_range(matches);
         from = end + 1;
     }
     return any_found ? paths : std::vector{argument};

@@ -77,7 +77,7 @@ std::optional<Wrapper> wrapper_in_json(std::string_view line) {
 std::optional<Wrapper> json_wrapper(std::string_view line) {
     if (!line.starts_with('{') || line.size() > limits::record) return std::nullopt;
     if (!after(line, "\"log\"") && !after(line, "\"MESSAGE\"")) return std::nullopt;
-    if (check_json_nesting(line)) return std::nullopt;
+    if (!check_json_nesting(line)) return std::nullopt;
     if (text::is_utf8(line)) return wrapper_in_json(line);
     // The parser refuses a stray byte, which would hide the whole message.
     auto wrapper = wrapper_in_json(text::escape_stray_bytes(line));

@@ -9,7 +9,7 @@ namespace lockstep::input {
 namespace {
 
 bool mostly_lone_returns(std::string_view text) {
-    if (text.find('\r') == std::string_view::npos) return false;
+    if (!text.contains('\r')) return false;
     std::ptrdiff_t lone = 0;
     for (std::size_t i = 1; i < text.size(); ++i)
         if (text[i - 1] == '\r' && text[i] != '\r' && text[i] != '\n') ++lone;

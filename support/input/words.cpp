@@ -137,8 +137,8 @@ std::optional<std::string_view> after(std::string_view text, std::string_view ma
 
 std::string_view take_word(std::string_view& text) {
     const auto blank = [](char c) { return c == ' ' || c == '\t'; };
-    text = {std::find_if_not(text.begin(), text.end(), blank), text.end()};
-    const std::string_view word(text.begin(), std::find_if(text.begin(), text.end(), blank));
+    text = {std::ranges::find_if_not(text, blank), text.end()};
+    const std::string_view word(text.begin(), std::ranges::find_if(text, blank));
     text.remove_prefix(word.size());
     return word;
 }

@@ -185,7 +185,7 @@ std::vector<pid_t> kill_descendants(pid_t spared) {
         if (walk.reached.empty()) return killed;
         // Once a parent is gone, its children are those of this process.
         for (const pid_t id : walk.reached) wait_for(id);
-        killed.insert(killed.end(), walk.reached.begin(), walk.reached.end());
+        killed.append_range(walk.reached);
     }
 }
 

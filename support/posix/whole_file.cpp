@@ -85,7 +85,7 @@ void WholeFile::write(std::string_view text) {
     if (error_ == 0) expect(std::fwrite(text.data(), 1, text.size(), file_) == text.size());
 }
 
-std::optional<Error> WholeFile::commit() {
+Result<void> WholeFile::commit() {
     if (error_ == 0) expect(std::fflush(file_) == 0);
     // Otherwise a power loss could destroy both the old text and the new one.
     if (error_ == 0 && has_content(target_) && !draft_.empty())
@@ -95,23 +95,24 @@ std::optional<Error> WholeFile::commit() {
     if (error_ != 0) return unwritable(path_, error_);
     draft_.clear();
     was_empty_ = false;
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> write_whole(const std::string& path, std::string_view text) {
+Result<void> write_whole(const std::string& path, std::string_view text) {
     WholeFile file(path);
     file.write(text);
     return file.commit();
 }
 
-std::optional<Error> check_writable(const std::string& path) {
+Result<void> check_writable(const std::string& path) {
     // To open and close a named pipe would end its reader.
-    if (std::error_code code; fs::is_fifo(path, code)) return std::nullopt;
+    if (std::error_code code; fs::is_fifo(path, code)) return {};
     WholeFile trial(path);
     // A full disk still has room for an empty file.
     if (!trial.draft_.empty() || trial.was_empty_) trial.write("\n");
     if (trial.error_ == 0) trial.expect(std::fflush(trial.file_) == 0);
-    return trial.error_ == 0 ? std::nullopt : std::optional(unwritable(path, trial.error_));
+    if (trial.error_ != 0) return unwritable(path, trial.error_);
+    return {};
 }
 
 bool has_content(const std::string& path) {

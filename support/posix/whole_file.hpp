@@ -24,10 +24,10 @@ public:
 
     void write(std::string_view text);
     /// Returns the first error since the construction. Call it only once.
-    std::optional<Error> commit();
+    Result<void> commit();
 
 private:
-    friend std::optional<Error> check_writable(const std::string& path);
+    friend Result<void> check_writable(const std::string& path);
     void expect(bool succeeded);
 
     std::string path_;
@@ -38,10 +38,10 @@ private:
     int error_ = 0;
 };
 
-std::optional<Error> write_whole(const std::string& path, std::string_view text);
+Result<void> write_whole(const std::string& path, std::string_view text);
 
 /// Finds out whether a WholeFile could write here, and changes nothing.
-std::optional<Error> check_writable(const std::string& path);
+Result<void> check_writable(const std::string& path);
 
 /// True if writing to this path would replace existing content.
 bool has_content(const std::string& path);

@@ -37,7 +37,7 @@ std::string_view take_front(std::string_view& text, std::size_t count) {
 std::optional<WideNs> times_unit(std::string_view number, Duration unit) {
     const std::string_view whole = take_front(number, number.find('.'));
     const bool has_point = !take_front(number, 1).empty();
-    if ((whole.empty() && number.empty()) || (has_point && number.find('.') != number.npos))
+    if ((whole.empty() && number.empty()) || (has_point && number.contains('.')))
         return std::nullopt;
     WideNs digits = 0;
     for (const char digit : whole) {
@@ -69,7 +69,7 @@ std::optional<Duration> read_length(std::string_view text) {
         take_front(text, text.starts_with(' ') ? 1 : 0);
         const std::string_view name = take_front(text, text.find_first_of("0123456789. "));
         const TimeUnit* unit = std::find_if(time_units.data(), end, [name](const TimeUnit& one) {
-            return std::ranges::count(one.names, name) > 0;
+            return std::ranges::contains(one.names, name);
         });
         if (name.empty() || unit == end) return std::nullopt;
         const std::optional<WideNs> part = times_unit(number, unit->length);

@@ -29,7 +29,7 @@ bool is_markup(std::string_view text, std::size_t i) {
     if (c == '-' || c == '+' || c == '=') return i == 0 && text.size() > 1 && !in_word(1);
     if (c == '.' || c == ')')
         return i > 0 && !in_word(i + 1) && text.find_first_not_of("0123456789") == i;
-    return std::string_view("\\`*[]#>~$").find(c) != std::string_view::npos;
+    return std::string_view("\\`*[]#>~$").contains(c);
 }
 
 }  // namespace

@@ -21,11 +21,11 @@ TEST_CASE("cli: compare writes a page with a story for each bad result") {
         "--markdown a.md --json a.json");
     INFO(answer.out);
     CHECK(answer.code == 0);
-    CHECK(folder.read("a.html").find("a-stories/redis-paused-holder.html") != std::string::npos);
+    CHECK(folder.read("a.html").contains("a-stories/redis-paused-holder.html"));
     CHECK(folder.read("a-stories/redis-paused-holder.html").size() > 10'000);
     const Answer again = folder.lockstep_says("run a-stories/redis-paused-holder.toml");
     CHECK(says(again, "FENCE-2"));
-    CHECK(folder.read("a.html").find("<td class=\"bad lost\">") != std::string::npos);
+    CHECK(folder.read("a.html").contains("<td class=\"bad lost\">"));
     CHECK(folder.read("a.md").starts_with("# "));
     CHECK(folder.read("a.json").starts_with("{"));
 }
@@ -37,7 +37,7 @@ TEST_CASE("cli: compare draws how many clients a release wakes") {
     CHECK(answer.code == 0);
     CHECK(says(answer, "\n        3      3 "));
     CHECK(says(answer, "\n       12     12 "));
-    CHECK(folder.read("a.svg").find(">consul and 1 more</text>") != std::string::npos);
+    CHECK(folder.read("a.svg").contains(">consul and 1 more</text>"));
 }
 
 TEST_CASE("cli: compare refuses what it does not know") {

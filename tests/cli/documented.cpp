@@ -60,9 +60,8 @@ Lines words_of(const std::string& line) {
 /// What a word counts for: the first one most, as it names the row of a table.
 std::size_t weight(const Lines& words, std::size_t i) {
     if (i >= words.size()) return 0;
-    const bool named = std::any_of(words[i].begin(), words[i].end(), [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    });
+    const bool named = std::ranges::any_of(
+        words[i], [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); });
     return !named ? 1 : i == 0 ? 6 : 2;
 }
 
@@ -147,7 +146,7 @@ bool is_caveat(const std::string& line) {
 /// What of the output is to be shown: the lines that were, and dots where others are left out.
 Lines shown_now(const Lines& shown, const Lines& printed) {
     const std::vector<std::size_t> found = matches(shown, printed);
-    const auto own_dots = std::find_if(shown.begin(), shown.end(), is_dots);
+    const auto own_dots = std::ranges::find_if(shown, is_dots);
     std::string gap = own_dots == shown.end() ? "     ..." : *own_dots;
     Lines now;
     std::size_t next = 0;
@@ -247,7 +246,7 @@ private:
 };
 
 bool calls(const Block& block, const std::string& program) {
-    return std::any_of(block.examples.begin(), block.examples.end(), [&](const Example& example) {
+    return std::ranges::any_of(block.examples, [&](const Example& example) {
         return example.command.starts_with(program + " ");
     });
 }

@@ -36,8 +36,8 @@ TEST_CASE("documented: a shown file is replaced by what the file contains now") 
     const std::string now = with_files(before + "old\n" + after);
     CHECK(now.starts_with(before));
     CHECK(now.ends_with(after));
-    CHECK(now.find("\nold\n") == std::string::npos);
-    CHECK(now.find("\nkind = \"cut\"\n") != std::string::npos);
+    CHECK(!now.contains("\nold\n"));
+    CHECK(now.contains("\nkind = \"cut\"\n"));
     CHECK(with_files(now) == now);
 }
 

@@ -199,12 +199,12 @@ TEST_CASE("cli: exports are whole files, or the only thing on standard output") 
     const Answer alone =
         folder.lockstep_says("explore calm --no-out --seeds 2 --json - 2>/dev/null");
     CHECK(alone.out.starts_with("{\n  \"lockstep\": {"));
-    CHECK(alone.out.find("as expected") == std::string::npos);
+    CHECK(!alone.out.contains("as expected"));
     const Answer run = folder.lockstep_says("run calm --events events.jsonl --json run.json");
     CHECK(run.code == 0);
     CHECK(says(run, "as expected"));
     CHECK(folder.read("events.jsonl").starts_with("{\"at_ns\":0,\"process\":\""));
-    CHECK(folder.read("run.json").find("\"as_expected\": true") != std::string::npos);
+    CHECK(folder.read("run.json").contains("\"as_expected\": true"));
     CHECK(folder.lockstep_says("run calm --events - 2>/dev/null").out ==
           folder.read("events.jsonl"));
     const Answer full = folder.lockstep_says("explore calm --no-out --seeds 2 --json /dev/full");

@@ -122,7 +122,7 @@ TEST_CASE("failures: the first event that differs from another run's is shown") 
     REQUIRE(folder.lockstep_says("run chaos --events c.jsonl").code == 0);
     CHECK(folder.lockstep_says("replay r.toml --against c.jsonl").code == 2);
     CHECK(folder.lockstep_says("replay r.toml --events r.toml").code == 2);
-    CHECK(folder.read("r.toml").find("[repro]") != std::string::npos);
+    CHECK(folder.read("r.toml").contains("[repro]"));
 }
 
 TEST_CASE("failures: a stall after the write has left is not blamed for its delay") {

@@ -17,9 +17,7 @@ std::string without_rates(const std::string& text) {
     while (begin < text.size()) {
         const std::size_t end = std::min(text.find('\n', begin), text.size());
         const std::string line = text.substr(begin, end - begin);
-        if (line.find("runs/s") == std::string::npos &&
-            line.find("elapsed_ms") == std::string::npos)
-            out += line + "\n";
+        if (!line.contains("runs/s") && !line.contains("elapsed_ms")) out += line + "\n";
         begin = end + 1;
     }
     return out;
@@ -93,9 +91,9 @@ TEST_CASE("cli: a gate passes, and one without faults is not to be trusted") {
     INFO(good.out);
     CHECK(good.code == 0);
     CHECK(says(good, "gate: passed"));
-    CHECK(folder.read("g.xml").find("failures=\"0\" errors=\"0\"") != std::string::npos);
-    CHECK(folder.read("g.md").find("Lockstep gate: passed") != std::string::npos);
-    CHECK(folder.read("g.json").find("\"different\": 0") != std::string::npos);
+    CHECK(folder.read("g.xml").contains("failures=\"0\" errors=\"0\""));
+    CHECK(folder.read("g.md").contains("Lockstep gate: passed"));
+    CHECK(folder.read("g.json").contains("\"different\": 0"));
     const Answer bad = folder.lockstep_says(gate + "calm --rates rates");
     INFO(bad.out);
     CHECK(bad.code == 4);
@@ -126,8 +124,8 @@ TEST_CASE("cli: a gate tells what fails, writes its repro, and lets pass what th
     CHECK(fails.code == 1);
     CHECK(says(fails, "AVAIL-1/"));
     CHECK(says(fails, "gate: FAILED"));
-    CHECK(folder.read("g.xml").find("<failure type=\"AVAIL-1/") != std::string::npos);
-    CHECK(folder.read("g.md").find("AVAIL-1/") != std::string::npos);
+    CHECK(folder.read("g.xml").contains("<failure type=\"AVAIL-1/"));
+    CHECK(folder.read("g.md").contains("AVAIL-1/"));
     REQUIRE(std::filesystem::exists(folder.path() + "/found/bad-AVAIL-1-1.toml"));
     CHECK(folder.lockstep_says("replay found/bad-AVAIL-1-1.toml").code == 1);
     // The repro as a regression blocks; so does the corpus, whatever the baseline has.

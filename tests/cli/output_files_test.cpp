@@ -195,7 +195,7 @@ TEST_CASE("outputs: a read-only folder or file is refused") {
             constexpr uid_t nobody = 65'534;  // root may write anywhere
             if (::geteuid() == 0 && ::setuid(nobody) != 0) ::_exit(2);
             const std::string path = folder.path() + "/" + name;
-            ::_exit(posix::check_writable(path) && posix::write_whole(path, "new") ? 0 : 1);
+            ::_exit(!posix::check_writable(path) && !posix::write_whole(path, "new") ? 0 : 1);
         }
         int status = -1;
         ::waitpid(child, &status, 0);

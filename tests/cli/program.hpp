@@ -46,12 +46,11 @@ inline Answer lockstep_says(const std::string& arguments) {
 }
 
 inline bool says(const Answer& answer, const std::string& text) {
-    return answer.out.find(text) != std::string::npos ||
-           unwrapped(answer.out).find(text) != std::string::npos;
+    return answer.out.contains(text) || unwrapped(answer.out).contains(text);
 }
 
 inline std::size_t lines_in(const std::string& text) {
-    return static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
+    return static_cast<std::size_t>(std::ranges::count(text, '\n'));
 }
 
 /// A folder of its own, gone with the test.

@@ -147,7 +147,7 @@ TEST_CASE("cli: a signal ends a run and digests with a word, and exports tell wh
                   "tail -3; echo code ${PIPESTATUS[0]}");
         INFO(run.out);
         CHECK(says(run, "interrupted, without a verdict"));
-        CHECK(folder.read("j").find("out-of-time") != std::string::npos);
+        CHECK(folder.read("j").contains("out-of-time"));
         CHECK_FALSE(folder.read("h").empty());
     }
     for (const std::string twice : {"", " --twice"}) {
@@ -229,7 +229,7 @@ TEST_CASE("cli: list names what there is") {
         INFO(word);
         CHECK(says(list, word));
     }
-    CHECK(list.out.find('\x1b') == std::string::npos);  // no colour into a pipe
+    CHECK(!list.out.contains('\x1b'));  // no colour into a pipe
     const Answer version = lockstep_says("version");
     CHECK(version.code == 0);
     CHECK(says(version, "plan epoch"));
@@ -311,7 +311,7 @@ TEST_CASE("cli: explore says the same whatever the number of workers") {
         return answer.out.substr(0, answer.out.find(" runs: "));
     };
     const std::string one = table_of("1");
-    CHECK(one.find("calm") != std::string::npos);
+    CHECK(one.contains("calm"));
     CHECK(one == table_of("3"));
 }
 

@@ -103,7 +103,7 @@ std::vector<json> untimed(const std::string& history, std::int64_t begin) {
         CHECK(line.at("time") >= begin);
         begin = line.at("time");
         line.erase("time");
-        auto id = std::find(ids.begin(), ids.end(), line.at("id"));
+        auto id = std::ranges::find(ids, line.at("id"));
         if (id == ids.end()) id = ids.insert(id, line.at("id"));
         line["id"] = id - ids.begin();
         lines.push_back(line);

@@ -44,7 +44,7 @@ bool check_letter(std::span<const std::byte> payload, const node::Config& own) {
     sender.self = std::exchange(letter.value().peer, own.self);
     lockstep::Writer written;
     node::encode(letter.value(), sender, written);
-    demand(node::open_letter(written.bytes(), own).ok(), "a frame cannot be written again");
+    demand(node::open_letter(written.bytes(), own).has_value(), "a frame cannot be written again");
     return std::holds_alternative<lockstep::raft::Message>(letter.value().content);
 }
 

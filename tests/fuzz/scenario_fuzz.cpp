@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         return 0;
     }
     const auto again = scenario::parse_scenario(scenario::to_toml(read.value()), "again.toml");
-    fuzz::demand(again.ok(), "what was written does not read back");
+    fuzz::demand(again.has_value(), "what was written does not read back");
     fuzz::demand(again.value() == read.value(), "what was written reads back as another scenario");
     // Any service may have a swarm; which messages it draws does not matter here.
     (void)scenario::resolve(read.value(), 1, scenario::raft_vocabulary());

@@ -278,7 +278,7 @@ TEST_CASE("gate: each scenario of the catalogue has measured rates") {
         const std::string name(file.name);
         INFO("add to tools/gate/catalogue.rates: lockstep explore " << name
                                                                     << " --seeds 200 --rates F");
-        CHECK(gate::catalogue_rates().find("\n" + name + " ") != std::string_view::npos);
+        CHECK(gate::catalogue_rates().contains("\n" + name + " "));
     }
 }
 
@@ -290,11 +290,11 @@ TEST_CASE("junit: whatever the evidence, the text stays XML") {
     violate(outcome, PropertyId::Lock1, sim::SimTime{1}, "]]></failure><x a=\"\x1b[31m");
     batch.tallies[0].add(outcome);
     const std::string text = gate::batch_junit(settled(batch));
-    CHECK(text.find("</failure><x") == std::string::npos);
-    CHECK(text.find('\x1b') == std::string::npos);
-    CHECK(text.find("job has two holders, worker-a and worker-b") != std::string::npos);
-    CHECK(text.find("reproduce: lockstep run pause-past-lease --seed 2") != std::string::npos);
-    CHECK(text.find("type=\"crashed\"") != std::string::npos);
+    CHECK(!text.contains("</failure><x"));
+    CHECK(!text.contains('\x1b'));
+    CHECK(text.contains("job has two holders, worker-a and worker-b"));
+    CHECK(text.contains("reproduce: lockstep run pause-past-lease --seed 2"));
+    CHECK(text.contains("type=\"crashed\""));
 }
 
 }  // namespace lockstep::test

@@ -98,7 +98,7 @@ TEST_CASE("promises: each of its own properties breaks a promise, and no other d
          {properties::PromiseId::ExclusionUnderFencing, properties::PromiseId::NoLostGrant})
         for (const PropertyId violated : properties::all_properties()) {
             CAPTURE(code_of(violated));
-            const bool is_own = std::ranges::count(named_promise(id).parts, violated) > 0;
+            const bool is_own = std::ranges::contains(named_promise(id).parts, violated);
             const bool is_broken =
                 promise_counts(Gate().run({violated}).report.all.tallies, id).result() ==
                 harness::PromiseResult::Broken;

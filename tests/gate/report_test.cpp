@@ -18,7 +18,7 @@ namespace lockstep::test {
 namespace {
 
 bool holds(const std::string& text, const std::string& part) {
-    return text.find(part) != std::string::npos;
+    return text.contains(part);
 }
 
 /// One failing run, with texts that would be markup, commands or colours elsewhere.
@@ -51,8 +51,8 @@ TEST_CASE("gate: no evidence is markup in the summary") {
     INFO(text);
     CHECK(holds(text, "&lt;script\\>"));
     CHECK(holds(text, "\\|\\*x\\*\\`"));
-    CHECK(text.find('\x1b') == std::string::npos);
-    CHECK(text.find('\xff') == std::string::npos);
+    CHECK(!text.contains('\x1b'));
+    CHECK(!text.contains('\xff'));
     // The report stands in a block of code, which none of its lines ends.
     CHECK(holds(text, "\n~~~~text\nfirst\n~~~\n"));
     std::size_t fences = 0;

@@ -95,7 +95,7 @@ TEST_CASE("counts: nearly each run of four-faults has its four faults and tests 
         const harness::Outcome run = harness::run(scenario, seed);
         REQUIRE(judge({}, run).as_expected());
         REQUIRE(run.faults.size() == 4);
-        if (std::ranges::count(run.faults, 0U, &harness::FaultCount::started) == 0 &&
+        if (!std::ranges::contains(run.faults, 0U, &harness::FaultCount::started) &&
             run.effects[harness::Effect::Failovers] > 0 &&
             result_of(ExclusionUnderFencing, run) == harness::PromiseResult::Held &&
             result_of(NoLostGrant, run) == harness::PromiseResult::Held)

@@ -109,7 +109,7 @@ Said lease_file(const std::string& arguments) {
 
 bool says(const Said& said, const std::string& text) {
     INFO(said.out);
-    const bool found = said.out.find(text) != std::string::npos;
+    const bool found = said.out.contains(text);
     CHECK(found);
     return found;
 }
@@ -183,8 +183,7 @@ TEST_CASE("installed: every command works over the example's service", "[long]")
     says(list, "Lockstep's own: a replicated lock table");
     const Said catalogue = lease_file("list scenarios");
     says(catalogue, "pause-past-lease");
-    CHECK(catalogue.out.find("leaders-before-commit") ==
-          std::string::npos);  // it waits for appends
+    CHECK(!catalogue.out.contains("leaders-before-commit"));  // it waits for appends
 
     const Said calm = lease_file("run calm --seed 3");
     CHECK(calm.code == 0);
@@ -219,10 +218,10 @@ TEST_CASE("installed: what is installed is whole, and knows no path of the machi
         if (path.extension() == ".cmake") {
             ++packages;
             const std::string text = text_of(path);
-            CHECK(text.find(places::source_dir) == std::string::npos);
-            CHECK(text.find(places::build_dir) == std::string::npos);
-            CHECK(text.find(prefix.string()) == std::string::npos);
-            CHECK(text.find("/usr/lib") == std::string::npos);
+            CHECK(!text.contains(places::source_dir));
+            CHECK(!text.contains(places::build_dir));
+            CHECK(!text.contains(prefix.string()));
+            CHECK(!text.contains("/usr/lib"));
         }
         if (path.extension() != ".hpp" || !path.string().starts_with(headers.string())) continue;
         std::ifstream in(path);

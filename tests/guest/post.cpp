@@ -60,8 +60,8 @@ private:
 
     void wanted(sim::Process& process, sim::ProcessId client, const Want& want) {
         Queue& queue = queues_[want.lock];
-        auto place = std::find_if(queue.begin(), queue.end(),
-                                  [&](const Place& p) { return p.session == want.session; });
+        auto place =
+            std::ranges::find_if(queue, [&](const Place& p) { return p.session == want.session; });
         if (place == queue.end()) {
             if (gone_[want.session]) return;
             if (!queue.empty())
@@ -92,8 +92,8 @@ private:
     }
     void serve(sim::Process& process, LockId lock) {
         Queue& queue = queues_[lock];
-        const bool held = std::any_of(queue.begin(), queue.end(),
-                                      [](const Place& place) { return bool(place.token); });
+        const bool held =
+            std::ranges::any_of(queue, [](const Place& place) { return bool(place.token); });
         if (queue.empty() || (held && !twice.in(settings_))) return;
         if (unfair.in(settings_)) std::rotate(queue.begin(), queue.end() - 1, queue.end());
         for (Place& place : queue) {

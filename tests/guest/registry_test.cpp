@@ -25,7 +25,7 @@ std::string refusal(std::string name, MakeService make, world::ServiceFace face)
 
 bool has(const std::string& text, const std::string& part) {
     INFO(text);
-    const bool found = text.find(part) != std::string::npos;
+    const bool found = text.contains(part);
     CHECK(found);
     return found;
 }

@@ -143,8 +143,8 @@ TEST_CASE("written: a repro keeps drawn values that nobody may write by hand") {
         INFO(text);
         const Scenario scenario = parsed(text);
         for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-            const auto objection = scenario::check(repro_of(scenario, seed).scenario);
-            if (objection && objection->message.contains(refused))
+            const auto checked = scenario::check(repro_of(scenario, seed).scenario);
+            if (!checked && checked.error().message.contains(refused))
                 return keeps_the_plan(scenario, seed);
         }
         FAIL("no seed draws: " << refused);
@@ -198,7 +198,7 @@ TEST_CASE("written: a trigger that a user's service may not name does not stop t
                  {kind="cut", aim="n1", at="4s", for="1ms"}])");
     scenario.faults[0].trigger = sim::Trigger{sim::Trigger::On::Event, "recovered", {}, 1};
     scenario.faults[1].trigger = sim::Trigger{sim::Trigger::On::Event, "truncated", {}, 1};
-    REQUIRE(harness::check_service(scenario));
+    REQUIRE(!harness::check_service(scenario));
     const auto why = repro::fingerprints(harness::run(scenario, 1)).at(0);
     const auto shrunk = repro::shrink(scenario, 1, why);
     CHECK(shrunk.minimal);

@@ -63,13 +63,13 @@ TEST_CASE("batch: inconclusive scenarios are counted apart from those that faile
     harness::Batch batch = batch_of(20, {{"pause", 1, 1, 1}});
     batch.tallies.resize(12, batch.tallies[0]);  // so many that they are summarized
     batch.repeats.resize(12);
-    CHECK(text(batch).find("12 of 12 as expected\n") != std::string::npos);
+    CHECK(text(batch).contains("12 of 12 as expected\n"));
     batch.tallies[0] = batch_of(20, {{"pause", 1, 0, 1}}).tallies[0];
-    CHECK(text(batch).find("12 of 12 as expected, 1 of them inconclusive\n") != std::string::npos);
+    CHECK(text(batch).contains("12 of 12 as expected, 1 of them inconclusive\n"));
     Outcome bad = held_outcome(21);
     violate(bad, PropertyId::Lock1, sim::SimTime{1}, "two holders");
     batch.tallies[1].add(bad);
-    CHECK(text(batch).find("11 of 12 as expected, 1 of them inconclusive\n") != std::string::npos);
+    CHECK(text(batch).contains("11 of 12 as expected, 1 of them inconclusive\n"));
 }
 
 TEST_CASE("batch: an excuse names its assumption, over scenarios and their sum") {

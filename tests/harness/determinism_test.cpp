@@ -44,9 +44,9 @@ TEST_CASE("determinism: a run that comes out differently the second time is foun
         },
         5, 4);
     REQUIRE(result.different == 6);
-    CHECK(result.explanation.find("between steps 8192 and 12288") != std::string::npos);
-    CHECK(result.explanation.find("event 2 differs") != std::string::npos);
-    CHECK(result.explanation.find("became-leader term=103") != std::string::npos);
+    CHECK(result.explanation.contains("between steps 8192 and 12288"));
+    CHECK(result.explanation.contains("event 2 differs"));
+    CHECK(result.explanation.contains("became-leader term=103"));
 }
 
 TEST_CASE("determinism: the second time is in another process, and the other way round") {
@@ -62,7 +62,7 @@ TEST_CASE("determinism: the second time is in another process, and the other way
         },
         5, 4);
     CHECK(by_process.different == 5);
-    CHECK(by_process.explanation.find("in one process, gave the same result") != std::string::npos);
+    CHECK(by_process.explanation.contains("in one process, gave the same result"));
 }
 
 TEST_CASE("determinism: a second run that takes its process down is a difference") {
@@ -74,7 +74,7 @@ TEST_CASE("determinism: a second run that takes its process down is a difference
         },
         5, 4);
     CHECK(result.different == 6);
-    CHECK(result.explanation.find("signal 9") != std::string::npos);
+    CHECK(result.explanation.contains("signal 9"));
     CHECK_FALSE(result.unfinished);
 }
 
@@ -83,12 +83,11 @@ TEST_CASE("determinism: the first difference of two outcomes") {
     CHECK(harness::first_difference(a, a).empty());
     Outcome longer = a;
     longer.log.push_back(a.log[0]);
-    CHECK(harness::first_difference(a, longer).find("the run has ended") != std::string::npos);
+    CHECK(harness::first_difference(a, longer).contains("the run has ended"));
     Outcome unlogged = a;
     unlogged.log.clear();
     unlogged.digest = 2;
-    CHECK(harness::first_difference(unlogged, a).find("last common checkpoint") !=
-          std::string::npos);
+    CHECK(harness::first_difference(unlogged, a).contains("last common checkpoint"));
 }
 
 }  // namespace lockstep::test

@@ -121,7 +121,7 @@ TEST_CASE("store: what was kept comes back, in order") {
     keep_three(directory);
     auto again = open_store(directory);
     CHECK(again.resumes);
-    CHECK(again.note.find("after 3 runs") != std::string::npos);
+    CHECK(again.note.contains("after 3 runs"));
     CHECK(replayed(*again.store) == three);
     again.store->keep(1, held_outcome(9));
     again.store.reset();
@@ -186,14 +186,14 @@ TEST_CASE("store: another program, epoch, seed, scenario or content starts anew 
         const std::string before = read_text(directory.results());
         auto again = open_store(directory, other);
         CHECK_FALSE(again.resumes);
-        CHECK(again.note.find("starts over") != std::string::npos);
-        CHECK(again.note.find(why) != std::string::npos);
+        CHECK(again.note.contains("starts over"));
+        CHECK(again.note.contains(why));
         CHECK(replayed(*again.store).empty());
         CHECK(read_text(directory.results() + ".before") == before);
     }
     const Directory directory;
     put(directory.results(), "my notes\n");
-    CHECK(open_store(directory).note.find("contains no results") != std::string::npos);
+    CHECK(open_store(directory).note.contains("contains no results"));
     CHECK(read_text(directory.results() + ".before") == "my notes\n");
 }
 
@@ -239,9 +239,8 @@ TEST_CASE("store: two explorations do not share a directory") {
     if (child == 0) {
         const auto second = ExploreStore::open(directory.path(), identity());
         const std::string wanted = std::to_string(::getppid());
-        const bool refused =
-            !second && second.error().message.find("another exploration") != std::string::npos &&
-            second.error().message.find(wanted) != std::string::npos;
+        const bool refused = !second && second.error().message.contains("another exploration") &&
+                             second.error().message.contains(wanted);
         std::_Exit(refused ? 0 : 1);
     }
     int status = 0;
@@ -255,9 +254,9 @@ TEST_CASE("store: a directory that cannot be is refused") {
     const Directory directory;
     put(directory.path() + "/file", "x");
     const auto opened = ExploreStore::open(directory.path() + "/file/below", identity());
-    REQUIRE_FALSE(opened.ok());
-    CHECK(opened.error().message.find("--no-out") != std::string::npos);
-    CHECK(opened.error().message.find("Not a directory") != std::string::npos);
+    REQUIRE_FALSE(opened.has_value());
+    CHECK(opened.error().message.contains("--no-out"));
+    CHECK(opened.error().message.contains("Not a directory"));
 }
 
 TEST_CASE("store: an exploration that was interrupted comes to what an undisturbed one does") {

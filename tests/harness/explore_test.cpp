@@ -113,7 +113,7 @@ TEST_CASE("explore: a worker that dies takes down one seed, and the others still
         for (const auto& outcome : heard.outcomes.at(0)) {
             const bool died = outcome.seed == 20 || outcome.seed == 21 || outcome.seed == 60;
             CHECK((outcome.end == End::Crashed) == died);
-            if (died) CHECK(outcome.end_detail.find("signal 9") != std::string::npos);
+            if (died) CHECK(outcome.end_detail.contains("signal 9"));
         }
     }
 }

@@ -93,7 +93,7 @@ TEST_CASE("json: the faults, marks and properties of the table are those of the 
             properties.push_back({"excused", "by", assumption + ":", digits(runs)});
     }
     CHECK(rows_of(text, "property") == properties);
-    CHECK(text.find("excused by clock-rate(server): 1") != std::string::npos);
+    CHECK(text.contains("excused by clock-rate(server): 1"));
 }
 
 TEST_CASE("json: the scenarios of the table, their failures and doubts, are those of the JSON") {
@@ -117,22 +117,21 @@ TEST_CASE("json: the scenarios of the table, their failures and doubts, are thos
         for (const auto& fault : scenario["faults"]) fired += fault["fired"].get<std::uint64_t>();
         CHECK(row.back() == std::to_string(fired));
         for (const auto& failure : scenario["failures"]) {
-            CHECK(text.find("FAIL  " + scenario["name"].get<std::string>() + " seed " +
-                            digits(failure["seed"])) != std::string::npos);
-            CHECK(text.find("reproduce: " + failure["again"].get<std::string>()) !=
-                  std::string::npos);
+            CHECK(text.contains("FAIL  " + scenario["name"].get<std::string>() + " seed " +
+                                digits(failure["seed"])));
+            CHECK(text.contains("reproduce: " + failure["again"].get<std::string>()));
             CHECK(failure["digest"].get<std::string>().size() == 16);
             for (const auto& violation : failure["violated"])
-                CHECK(text.find(violation["evidence"].get<std::string>()) != std::string::npos);
+                CHECK(text.contains(violation["evidence"].get<std::string>()));
         }
         for (const auto& doubt : scenario["doubts"])
-            CHECK(text.find("INCONCLUSIVE  " + scenario["name"].get<std::string>() + ": " +
-                            doubt.get<std::string>()) != std::string::npos);
+            CHECK(text.contains("INCONCLUSIVE  " + scenario["name"].get<std::string>() + ": " +
+                                doubt.get<std::string>()));
     }
     CHECK(all["scenarios"][0]["failures"].size() == 2);
     CHECK(all["scenarios"][0]["doubts"].size() == 1);
     CHECK(all["scenarios"][1]["expects_violated"] == json::array({"FENCE-2"}));
-    CHECK(text.find("lost update (FENCE-2) reproduced in 3 of 3 runs") != std::string::npos);
+    CHECK(text.contains("lost update (FENCE-2) reproduced in 3 of 3 runs"));
     CHECK(all["totals"]["runs"] == 6);
     CHECK(all["totals"]["not_as_expected"] == 2);
     CHECK(all["verdict"] == "violated");
@@ -174,15 +173,15 @@ TEST_CASE("json: one run, and its events a line each") {
     CHECK(run["again"] == "lockstep run calm --seed 4 --set lease.ttl=5s");
     CHECK(run["marks"].size() == 1);
     CHECK(run["properties"].size() == properties::property_count);
-    const auto fence = std::find_if(run["properties"].begin(), run["properties"].end(),
-                                    [](const json& p) { return p["property"] == "FENCE-2"; });
+    const auto fence = std::ranges::find_if(
+        run["properties"], [](const json& p) { return p["property"] == "FENCE-2"; });
     REQUIRE(fence != run["properties"].end());
     CHECK((*fence)["verdict"] == "violated");
     CHECK((*fence)["evidence"] == "lost");
 
     std::vector<json> lines;
     harness::event_lines(outcome, {}, [&](std::string_view line) {
-        CHECK(line.find('\n') == std::string_view::npos);
+        CHECK(!line.contains('\n'));
         lines.push_back(json::parse(line));
     });
     REQUIRE(lines.size() == 2);

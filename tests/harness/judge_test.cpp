@@ -63,15 +63,15 @@ TEST_CASE("judge: an unknown property or mark is named, also where its condition
     scenario.name = "typo";
     scenario.expect.push_back({"FENCE-9", "resource.fencing", "none"});
     const auto no_property = harness::demands_of(scenario, 1);
-    REQUIRE_FALSE(no_property.ok());
-    CHECK(no_property.error().message.find("FENCE-9") != std::string::npos);
-    CHECK(no_property.error().message.find("FENCE-2") != std::string::npos);
+    REQUIRE_FALSE(no_property.has_value());
+    CHECK(no_property.error().message.contains("FENCE-9"));
+    CHECK(no_property.error().message.contains("FENCE-2"));
 
     scenario.expect.clear();
     scenario.required_marks = {"write-acepted"};
     const auto no_mark = harness::demands_of(scenario, 1);
-    REQUIRE_FALSE(no_mark.ok());
-    CHECK(no_mark.error().message.find("write-acepted") != std::string::npos);
+    REQUIRE_FALSE(no_mark.has_value());
+    CHECK(no_mark.error().message.contains("write-acepted"));
 }
 
 TEST_CASE("judge: an expectation holds only under its condition") {
@@ -155,7 +155,7 @@ TEST_CASE("judge: an expected violation that never comes is in doubt") {
     Tally tally("s", demands);
     tally.add(held_outcome(1));
     REQUIRE(doubts_about(tally).size() == 1);
-    CHECK(doubts_about(tally)[0].find("FENCE-2") != std::string::npos);
+    CHECK(doubts_about(tally)[0].contains("FENCE-2"));
     Outcome outcome = held_outcome(2);
     violate(outcome, PropertyId::Fence2, {}, "");
     tally.add(outcome);

@@ -51,12 +51,10 @@ TEST_CASE("printed: many missed marks are listed only if verbose or inconclusive
     harness::Demands demands;
     demands.required_marks = {"lease-expired", "leader-changed", "two-leaders"};
     const auto lists = [&](bool verbose) {
-        return harness::verdict_text(outcome, demands, {{}, 0, verbose}).find("two-leaders") !=
-               std::string::npos;
+        return harness::verdict_text(outcome, demands, {{}, 0, verbose}).contains("two-leaders");
     };
     CHECK_FALSE(lists(false));
-    CHECK(harness::verdict_text(outcome, demands, {}).find("3 of 3 required marks") !=
-          std::string::npos);
+    CHECK(harness::verdict_text(outcome, demands, {}).contains("3 of 3 required marks"));
     CHECK(lists(true));
     demands.violated = {PropertyId::Fence2};
     CHECK(lists(false));
@@ -67,8 +65,7 @@ TEST_CASE("printed: a green run whose fault was too weak gets a warning") {
     outcome.exercise.weakness = harness::Weakness::ShortWork;
     harness::Demands demands;
     const auto warns = [&] {
-        return harness::verdict_text(outcome, demands, {}).find("workload.hold") !=
-               std::string::npos;
+        return harness::verdict_text(outcome, demands, {}).contains("workload.hold");
     };
     CHECK(warns());
     SECTION("the fault was strong enough") {

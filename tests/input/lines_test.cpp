@@ -113,8 +113,8 @@ TEST_CASE("input: a file past a limit is refused with the reason") {
         CHECK(input::after(lines_read(bytes).back(), reason));
     }
     CHECK(input::after(input::read_document("/dev/zero").error().message, "zero bytes"));
-    CHECK(input::check_json_nesting("\n" + std::string(65, '[')).value_or(Error{}).line == 2);
-    CHECK(!input::check_json_nesting(std::string(64, '[') + R"("\"[[")"));
+    CHECK(input::check_json_nesting("\n" + std::string(65, '[')).error_or(Error{}).line == 2);
+    CHECK(input::check_json_nesting(std::string(64, '[') + R"("\"[[")"));
 }
 
 TEST_CASE("input: lists and patterns name each file once") {

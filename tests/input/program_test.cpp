@@ -45,7 +45,7 @@ TEST_CASE("input: a scenario is the same in every form of file") {
         const auto read = scenario::load_scenario(
             folder.write("s.toml", stored({"# A story.", "[lease]", "ttl = \"12s\""}, random)));
         INFO(seed);
-        CHECK((read.ok() && read.value() == clean.value()));
+        CHECK((read.has_value() && read.value() == clean.value()));
     }
 }
 

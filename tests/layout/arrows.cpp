@@ -297,7 +297,7 @@ bool is_of_system(std::string_view name) {
         "cpuid.h",     "dirent.h", "elf.h",     "fcntl.h",   "grp.h",
         "ifaddrs.h",   "netdb.h",  "poll.h",    "pthread.h", "sched.h",
         "semaphore.h", "spawn.h",  "termios.h", "unistd.h",  "utime.h"};
-    return std::ranges::find(files, name) != files.end() ||
+    return std::ranges::contains(files, name) ||
            std::ranges::any_of(folders, [name](std::string_view f) { return name.starts_with(f); });
 }
 
@@ -415,7 +415,7 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
         return std::nullopt;
     if (!arrow_allowed(room, to)) return room + " may not include " + to;
     if (room.starts_with("properties") && to == "sim" &&
-        std::ranges::find(world_for_properties, include.name) == world_for_properties.end())
+        !std::ranges::contains(world_for_properties, include.name))
         return "of the simulator, properties know its events alone";
     return std::nullopt;
 }

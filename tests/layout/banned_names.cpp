@@ -164,7 +164,7 @@ private:
 
     /// Containers and orders whose first argument is a pointer, or a pair or tuple with one in it.
     void pointer_key(std::size_t i) {
-        if (std::ranges::find(ordered_containers, at(i)) == ordered_containers.end()) return;
+        if (!std::ranges::contains(ordered_containers, at(i))) return;
         if (at(i + 1) != "<") return;
         int depth = 1;
         for (std::size_t k = i + 2; k < tokens_.size() && depth > 0; ++k) {
@@ -224,8 +224,7 @@ private:
                 while (i < tokens_.size() && at(i) != "{" && at(i) != ";") ++i;
                 return i + 1;  // what is in it is looked at, too
             }
-            if (is_fixed(word) || word == "(" ||
-                std::ranges::find(no_variable, word) != no_variable.end())
+            if (is_fixed(word) || word == "(" || std::ranges::contains(no_variable, word))
                 variable = false;
             if (word == "class" || word == "struct" || word == "enum" || word == "union")
                 type = true;

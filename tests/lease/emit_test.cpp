@@ -16,7 +16,7 @@ lease::Setting chosen(Duration lease, Duration deadline, Duration renew) {
 }
 
 bool names(const lease::Emitted& emitted, const std::string& text) {
-    return emitted.text.find(text) != std::string::npos;
+    return emitted.text.contains(text);
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ Report month_of(const std::string& fleet, const char* leases, std::uint64_t seed
                               {lease::parse_choice("--lease", leases).value()}};
     const auto sweep = lease::month::sweep_month(
         {.variants = {only}, .on_progress = [](const auto&) {}}, {.seed = seed});
-    REQUIRE(sweep.ok());
+    REQUIRE(sweep.has_value());
     REQUIRE(verdict_of(sweep.value()).has_passed());
     return {nlohmann::json::parse(scenario_json(sweep.value(), "test"))};
 }

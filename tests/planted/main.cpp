@@ -36,8 +36,8 @@ public:
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
         std::vector<std::string> names = settings_.servers;
-        names.insert(names.end(), settings_.clients.begin(), settings_.clients.end());
-        names.insert(names.end(), settings_.resources.begin(), settings_.resources.end());
+        names.append_range(settings_.clients);
+        names.append_range(settings_.resources);
         const std::size_t draws = sum_of(order_(names));
         for (std::size_t i = 0; i < draws; ++i) (void)process.prng().next();
         return WrappedRaft::make_client(process, slot);

@@ -279,8 +279,7 @@ TEST_CASE("properties: BELIEF-1 and ACT-1 tell the sessions of one process apart
         story.by(alice, told(6, 1, 8));
         const Report report = story.end(Belief1);
         REQUIRE(report.verdict == Verdict::Violated);
-        CHECK(report.first->evidence.find("another session of alice believed so") !=
-              std::string::npos);
+        CHECK(report.first->evidence.contains("another session of alice believed so"));
     }
     SECTION("one after the other") {
         story.by(alice, ReleaseCalled{lock, SessionId(5), FencingToken(7)});

@@ -254,8 +254,8 @@ TEST_CASE("properties: TIME-8 gives a leader whose disk hangs five timeouts from
     story.at(seconds(10)).by(n1, sim::DiskStalled{true}).at(seconds(20)).by(n1, entry(1, 1, 1));
     SECTION("and no more") {
         story.at(seconds(20) + at_most + Duration{1});
-        CHECK(story.end(Time8).first->evidence.find("its disk had stored nothing since 20.000") !=
-              std::string::npos);
+        CHECK(
+            story.end(Time8).first->evidence.contains("its disk had stored nothing since 20.000"));
     }
     SECTION("or until it stores again") {
         story.at(seconds(20) + at_most).by(n1, sim::DiskStalled{false}).at(seconds(90));

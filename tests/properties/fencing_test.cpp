@@ -21,9 +21,8 @@ TEST_CASE("properties: FENCE-1 objects to a resource that starts again without i
         const auto report = story.end(Fence1);
         CHECK(report.verdict == (forgot ? Verdict::Violated : Verdict::Held));
         if (forgot)
-            CHECK(report.first->evidence.find(
-                      "restarted with (token 7, n 1) after it had accepted (token 8, n 1)") !=
-                  std::string::npos);
+            CHECK(report.first->evidence.contains(
+                "restarted with (token 7, n 1) after it had accepted (token 8, n 1)"));
     }
 }
 
@@ -91,20 +90,19 @@ TEST_CASE("properties: FENCE-2 finds each way to lose or double an update") {
     CHECK(story.violations() == 0);
     SECTION("acknowledged and not in the history") {
         story.by(bob, acknowledged(op(bob, 1)));
-        CHECK(story.end(Fence2).first->evidence.find("not in the history") != std::string::npos);
+        CHECK(story.end(Fence2).first->evidence.contains("not in the history"));
     }
     SECTION("taken twice") {
         story.by(store, writes(8, 1, op(alice, 1), 1, 1));
-        CHECK(story.end(Fence2).first->evidence.find("took effect twice") != std::string::npos);
+        CHECK(story.end(Fence2).first->evidence.contains("took effect twice"));
     }
     SECTION("refused first, taken later") {
         story.by(store, refuses(6, 1, op(bob, 1))).by(store, writes(8, 1, op(bob, 1), 1, 1));
-        CHECK(story.end(Fence2).first->evidence.find("refused") != std::string::npos);
+        CHECK(story.end(Fence2).first->evidence.contains("refused"));
     }
     SECTION("the resource went back") {
         story.by(store, writes(8, 1, op(bob, 1), 0, 0));
-        CHECK(story.end(Fence2).first->evidence.find("this earlier update is lost") !=
-              std::string::npos);
+        CHECK(story.end(Fence2).first->evidence.contains("this earlier update is lost"));
     }
 }
 
@@ -260,12 +258,12 @@ TEST_CASE("properties: FENCE-2 wants an acknowledged call in the history, and no
     story.by(store, takes(a_key, op(alice, 1)));
     SECTION("told of one that is not there") {
         story.by(bob, hears(a_key + 1, op(bob, 1)));
-        CHECK(story.end(Fence2).first->evidence.find(
-                  "was reported as accepted by endpoint store") != std::string::npos);
+        CHECK(story.end(Fence2).first->evidence.contains(
+            "was reported as accepted by endpoint store"));
     }
     SECTION("answered as a repeat of one that is not there") {
         story.by(store, repeats(a_key + 1, op(bob, 1)));
-        CHECK(story.end(Fence2).first->evidence.find("as a repeated call") != std::string::npos);
+        CHECK(story.end(Fence2).first->evidence.contains("as a repeated call"));
     }
     SECTION("an unknown outcome, and a key that is not known any more") {
         story.by(bob, hears(a_key + 1, op(bob, 1), WriteOutcome::Unknown));

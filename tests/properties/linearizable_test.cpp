@@ -37,8 +37,8 @@ TEST_CASE("properties: LIN-1 lets a session end no sooner than its lease promise
     const Report report = early.at(seconds(90)).end(Lin1);
     CHECK(report.verdict == Verdict::Violated);
     INFO(report.first->evidence);
-    CHECK(report.first->evidence.find("token 8") != std::string::npos);
-    CHECK(report.first->evidence.find("cannot have ended before 10.900000 s") != std::string::npos);
+    CHECK(report.first->evidence.contains("token 8"));
+    CHECK(report.first->evidence.contains("cannot have ended before 10.900000 s"));
 
     Story late;
     bob_is_granted(alice_holds(late), seconds(11));

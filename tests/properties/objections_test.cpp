@@ -232,7 +232,7 @@ TEST_CASE("properties: each objects to the run that breaks its promise") {
         CHECK_FALSE(report.first->excused_by.has_value());
         INFO(report.first->evidence);
         CHECK_FALSE(report.first->kind.empty());
-        CHECK(report.first->evidence.find(pairs().at(id).evidence) != std::string::npos);
+        CHECK(report.first->evidence.contains(pairs().at(id).evidence));
     }
 }
 
@@ -261,8 +261,7 @@ TEST_CASE("properties: an assumption excuses those that need it, once it was bro
                 pairs().at(id).breaks(before);
                 const Report report = before.end(id);
                 const Need need{assumption, kind};
-                const bool needed =
-                    std::find(report.needs.begin(), report.needs.end(), need) != report.needs.end();
+                const bool needed = std::ranges::contains(report.needs, need);
                 CHECK(report.verdict == (needed ? Verdict::Excused : Verdict::Violated));
                 REQUIRE(report.first.has_value());
                 CHECK(report.first->excused_by == (needed ? std::optional(need) : std::nullopt));

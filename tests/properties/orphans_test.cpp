@@ -160,8 +160,7 @@ TEST_CASE("properties: LOCK-5 finds who was kept in a queue") {
         story.by(n1, Queued{lock, SessionId(4), RequestSeq(2), LogIndex(11), 2});
         const Report report = story.end(Lock5);
         REQUIRE(report.verdict == Verdict::Violated);
-        CHECK(report.first->evidence.find("behind 2 others, of whom only 1 still waited") !=
-              std::string::npos);
+        CHECK(report.first->evidence.contains("behind 2 others, of whom only 1 still waited"));
     }
     SECTION("somebody is queued behind those that are left") {
         story.by(n1, expired(5, 10, 1));

@@ -114,8 +114,7 @@ TEST_CASE("properties: QUORUM-1 asks who led when a renewal was received") {
         story.by(n2, leads(4)).by(n1, receives(5, 1, 3)).by(n1, renews(5, 1, 3));
         const Report report = story.end(Quorum1);
         REQUIRE(report.verdict == Verdict::Violated);
-        CHECK(report.first->evidence.find("a leader of term 4 had been elected") !=
-              std::string::npos);
+        CHECK(report.first->evidence.contains("a leader of term 4 had been elected"));
     }
     SECTION("it had been, but nothing is answered") {
         story.by(n2, leads(4)).by(n1, receives(5, 1, 3));

@@ -113,8 +113,7 @@ TEST_CASE("properties: RAFT-4 finds the commit that a new leader lacks") {
     }
     SECTION("another entry stands at the index") {
         story.by(n3, entry(1, 2, 99)).by(n3, entry(2, 2, 98)).by(n3, leads(3, 2, 98));
-        CHECK(story.end(Raft4).first->evidence.find("with another entry at index 1") !=
-              std::string::npos);
+        CHECK(story.end(Raft4).first->evidence.contains("with another entry at index 1"));
     }
     SECTION("a stale candidate of an older term owes nothing to later commits") {
         story.by(n2, leads(5, 1, 11)).by(n2, entry(2, 5, 52)).by(n2, commits(2, 5, 52));
@@ -173,7 +172,7 @@ TEST_CASE("properties: RAFT-7 objects to a forgotten vote and to a server that r
         }
         SECTION("and names another") {
             story.by(n1, recovered(0, 0, 4, 0, n3));
-            CHECK(story.end(Raft7).first->evidence.find("with a vote for n3") != std::string::npos);
+            CHECK(story.end(Raft7).first->evidence.contains("with a vote for n3"));
         }
         SECTION("or has not") {
             story.by(n1, recovered(0, 0, 4, 0, n2));

@@ -96,8 +96,7 @@ TEST_CASE("properties: WAKE-1 holds a session's end to all of its locks") {
     SECTION("one is not") {
         const Report report = story.end(Wake1);
         REQUIRE(report.verdict == Verdict::Violated);
-        CHECK(report.first->evidence.find("lock mail became free at index 10") !=
-              std::string::npos);
+        CHECK(report.first->evidence.contains("lock mail became free at index 10"));
     }
 }
 
@@ -146,7 +145,7 @@ TEST_CASE("properties: LOCK-1 keeps a lock closed until its delay has ended") {
         story.by(n1, granted(5, 1, 9));
         const Report report = story.end(Lock1);
         REQUIRE(report.verdict == Verdict::Violated);
-        CHECK(report.first->evidence.find("before its lock delay had ended") != std::string::npos);
+        CHECK(report.first->evidence.contains("before its lock delay had ended"));
     }
 }
 

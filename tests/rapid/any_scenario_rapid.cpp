@@ -136,7 +136,7 @@ second_judge::Findings second_opinion(const scenario::Resolved& run, const Outco
     constexpr std::array with_sessions{"etcd", "zookeeper", "consul", "chubby", "consumers"};
     second_judge::Judge judge({run.ttl.ns, run.drift_bound.value, run.hold_max.ns,
                                run.sessions == 1 && run.shards == 1,
-                               std::ranges::count(with_sessions, run.service) == 0});
+                               !std::ranges::contains(with_sessions, run.service)});
     harness::event_lines(outcome, run.plan, [&](std::string_view line) { judge.read(line); });
     return judge.finish();
 }

@@ -272,7 +272,7 @@ void ClientWorld::check_state() const {
 }
 
 void ClientWorld::see(const client::SendRequest& send) {
-    RC_ASSERT((send.to == named_leader_ || std::ranges::count(config_.servers, send.to) > 0));
+    RC_ASSERT((send.to == named_leader_ || std::ranges::contains(config_.servers, send.to)));
     sent_.push_back(send);
     if (const auto* open = std::get_if<wire::Open>(&send.request)) {
         RC_ASSERT((sent_at_.empty() || sent_at_.rbegin()->first < open->sending));

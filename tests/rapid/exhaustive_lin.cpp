@@ -155,11 +155,10 @@ struct Telling {
 bool explainable(const LinHistory& history) {
     for (const LinCall& call : history.calls) {
         if (call.outcome != Outcome::Released) continue;
-        const bool granted =
-            std::any_of(history.calls.begin(), history.calls.end(), [&](const LinCall& other) {
-                return other.outcome == Outcome::Granted && other.lock == call.lock &&
-                       other.session == call.session && other.token == call.token;
-            });
+        const bool granted = std::ranges::any_of(history.calls, [&](const LinCall& other) {
+            return other.outcome == Outcome::Granted && other.lock == call.lock &&
+                   other.session == call.session && other.token == call.token;
+        });
         if (!granted) return false;
     }
     return Search(history).run();

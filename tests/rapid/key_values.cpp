@@ -18,7 +18,7 @@ using Words = std::vector<std::string>;
 
 template <class Names>
 void append(Words& to, const Names& names) {
-    to.insert(to.end(), names.begin(), names.end());
+    to.append_range(names);
 }
 
 template <class List>
@@ -171,7 +171,7 @@ Duration KeyValues::draw_time(Prng& luck) const {
     constexpr std::array extremes{Duration{}, nanoseconds(7), milliseconds(1), seconds(3'600)};
     if (luck.below(30) == 0) return one_of(extremes, luck);
     scenario::DurationRange usual;
-    if (scenario::parse(usual_value(), usual) || usual.max.ns == 0) {
+    if (!scenario::parse(usual_value(), usual) || usual.max.ns == 0) {
         const std::array middles{microseconds(200), milliseconds(40), seconds(4)};
         const bool is_in_list = key_.contains('[');
         usual.max = is_in_list && luck.below(4) > 0 ? middles.back() : one_of(middles, luck);
@@ -183,7 +183,7 @@ Duration KeyValues::draw_time(Prng& luck) const {
 
 std::string KeyValues::draw_count(Prng& luck) const {
     std::uint64_t usual = 0;
-    if (scenario::parse(usual_value(), usual) || usual < 10 || luck.below(2) == 0)
+    if (!scenario::parse(usual_value(), usual) || usual < 10 || luck.below(2) == 0)
         return std::to_string(luck.below(luck.below(2) == 0 ? 4 : 10));
     return std::to_string(rounded(around(static_cast<std::int64_t>(usual), luck)));
 }

@@ -100,9 +100,8 @@ TEST_CASE("lin: a lowered token and a dropped grant are found") {
         LinCall* last = nullptr;
         for (LinCall& call : low.calls)
             if (call.outcome == LinCall::Outcome::Granted) last = &call;
-        const bool refused =
-            std::any_of(history.calls.begin(), history.calls.end(),
-                        [](const LinCall& c) { return c.outcome == LinCall::Outcome::Refused; });
+        const bool refused = std::ranges::any_of(
+            history.calls, [](const LinCall& c) { return c.outcome == LinCall::Outcome::Refused; });
         if (!last || !refused) continue;
         ++tried;
         last->token = 0;

@@ -60,7 +60,7 @@ private:
     }
     std::uint64_t size(const std::string& file) override { return files.at(file).size(); }
     bool append(const std::string& file, std::span<const std::byte> bytes) override {
-        if (!full) files[file].insert(files[file].end(), bytes.begin(), bytes.end());
+        if (!full) files[file].append_range(bytes);
         return !full;
     }
     void truncate(const std::string& file, std::uint64_t size) override {

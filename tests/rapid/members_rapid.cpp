@@ -16,7 +16,7 @@ using events::ChangeStatus;
 /// Returns Begun if the members allow the change.
 ChangeStatus status_by_members(const raft::Membership& members, const raft::Change& change) {
     const raft::Member* member = members.find(change.server);
-    const bool retired = std::ranges::count(members.retired, change.server) > 0;
+    const bool retired = std::ranges::contains(members.retired, change.server);
     if (change.kind == ChangeKind::AddLearner && member != nullptr) return ChangeStatus::Done;
     if (change.kind == ChangeKind::AddLearner)
         return retired ? ChangeStatus::IdUsed : ChangeStatus::Begun;

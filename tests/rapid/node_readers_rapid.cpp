@@ -221,7 +221,7 @@ void damage_frame(Luck& luck) {
     node::encode(letter, sender, copy);
     if (flaw == Longer) copy.u8(0);
     const auto bytes = flaw == Cut ? frame.first(luck.below(frame.size())) : copy.bytes();
-    LOCKSTEP_ASSERT(node::open_letter(bytes, own).ok() == (flaw == None),
+    LOCKSTEP_ASSERT(node::open_letter(bytes, own).has_value() == (flaw == None),
                     "a server would misjudge a frame with flaw {}", static_cast<int>(flaw));
 }
 

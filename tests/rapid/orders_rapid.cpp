@@ -97,7 +97,7 @@ private:
                found->second.caller == order.caller;
     }
     bool is_used(std::uint64_t key) const {
-        return std::ranges::count(claims, key, &Claim::key) > 0 ||
+        return std::ranges::contains(claims, key, &Claim::key) ||
                std::ranges::any_of(sessions, [key](const auto& s) { return s.second.key == key; });
     }
     const Claim* keyed(const Order& order) const {

@@ -243,7 +243,7 @@ void FileDrawer::add_risky_fault(ScenarioFile& file, const std::string& table,
                                       Risk{"delay", "holder", "extra", R"("1s..6s")"},
                                       Risk{"clock-drift", "any-server", "rate", R"("50%")"}};
     const Risk& risk = risks.at(luck_.below(risks.size()));
-    const bool has_role = std::ranges::count(service_of(file).face.roles, "leader") > 0;
+    const bool has_role = std::ranges::contains(service_of(file).face.roles, "leader");
     const bool needs_role =
         risk.aim == std::string("leader") || risk.aim == std::string("follower");
     file.values[table + "kind"] = fmt::format("\"{}\"", risk.kind);
@@ -264,8 +264,7 @@ ScenarioFile FileDrawer::draw_risky() {
     }
     const bool keeps_settings = luck_.below(3) == 0;
     std::erase_if(file.values, [&](const auto& one) {
-        return !one.first.starts_with("service") &&
-               (!keeps_settings || one.first.find('[') != std::string::npos);
+        return !one.first.starts_with("service") && (!keeps_settings || one.first.contains('['));
     });
     add_risky_settings(file);
     std::uint64_t at_ms = 3'000;
@@ -275,7 +274,7 @@ ScenarioFile FileDrawer::draw_risky() {
         add_risky_fault(file, fmt::format("fault[{}].", n), at_ms);
     }
     // A follower misses some grants, and is back when its leader dies.
-    if (std::ranges::count(service_of(file).face.roles, "follower") > 0 && luck_.below(4) == 0) {
+    if (std::ranges::contains(service_of(file).face.roles, "follower") && luck_.below(4) == 0) {
         file.values["workload.hold"] = "\"1s..3s\"";
         for (const auto& [n, kind, aim, at] : {std::tuple{faults + 1, "cut", "follower", "4s..5s"},
                                                {faults + 2, "crash-kill", "leader", "7s..8s"}})

@@ -27,7 +27,7 @@ using scenario::Scenario;
 
 bool fails(const Scenario& scenario, std::uint64_t seed, const Fingerprint& why) {
     const auto found = repro::fingerprints(harness::run(scenario, seed));
-    return std::find(found.begin(), found.end(), why) != found.end();
+    return std::ranges::contains(found, why);
 }
 
 }  // namespace
@@ -43,10 +43,10 @@ TEST_CASE("shrink: what is simpler is another scenario that can be run, and the 
                 RC_ASSERT(taken < 5'000);
                 const auto candidates = repro::simpler(at);
                 // A seed can draw what only a repro may have, such as a fault at the very end.
-                const auto check = scenario::check(at) ? scenario::check_pinned : scenario::check;
+                const auto check = scenario::check(at) ? scenario::check : scenario::check_pinned;
                 for (const auto& candidate : candidates) {
                     RC_ASSERT(!(candidate.scenario == at));
-                    RC_ASSERT(!check(candidate.scenario).has_value());
+                    RC_ASSERT(check(candidate.scenario).has_value());
                 }
                 if (candidates.empty()) return;
                 at = candidates[*rc::gen::inRange<std::size_t>(0, candidates.size())].scenario;

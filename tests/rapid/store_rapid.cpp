@@ -123,7 +123,7 @@ struct StoreRun {
             Writer torn;
             encode(std::get<Record>(in_flight.front().entry), torn);
             const auto part = torn.bytes().first(resource::record_bytes - 1);
-            file.insert(file.end(), part.begin(), part.end());
+            file.append_range(part);
         }
         const auto found = resource::recover(file);
         RC_ASSERT(found.valid_bytes == disk.size());

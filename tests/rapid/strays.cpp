@@ -210,7 +210,7 @@ void lose_unsynced_page(std::span<const std::byte> durable, const raft::wal::Hea
     raft::wal::encode_append({}, unsynced, durable.size(), head.salt);
     std::vector file(durable.begin(), durable.end());
     file.resize(file.size() + unsynced.size());
-    file.insert(file.end(), unsynced.bytes().begin(), unsynced.bytes().end());
+    file.append_range(unsynced.bytes());
     const raft::wal::Recovery recovery = raft::wal::recover_own(file, head.identity);
     LOCKSTEP_ASSERT(!recovery.refused && recovery.valid_bytes == durable.size(),
                     "recovery would not cut a log after a lost page that was never synced: {}",
@@ -298,7 +298,7 @@ void forge_frame(const server::Frame& frame, const raft::Identity& own, LocalTim
     if (flaw == 4) out.u32_at(0, raft::format_version + 1);
     if (flaw == 5) out.u8(0);
     const auto bytes = flaw == 6 ? out.bytes().first(luck.below(out.size())) : out.bytes();
-    LOCKSTEP_ASSERT(!server::open_frame(bytes, own).ok(),
+    LOCKSTEP_ASSERT(!server::open_frame(bytes, own).has_value(),
                     "the server would accept a foreign frame with: {}",
                     raft::to_string(frame.message));
 }

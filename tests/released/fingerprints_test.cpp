@@ -47,7 +47,7 @@ TEST_CASE("released: no kind of violation has been renamed, and none shadows ano
         INFO(line);
         std::ranges::replace(line, '*', 'x');
         const auto words = words_in(line);
-        CHECK((code.find('"' + words.at(1) + '"') != code.npos));
+        CHECK((code.contains('"' + words.at(1) + '"')));
         CHECK(read_as(words.at(0) + "/" + words.at(2)) == words.at(0) + "/" + words.at(1));
     }
     // The other checkers name their kinds themselves.
@@ -61,7 +61,7 @@ TEST_CASE("released: no kind of violation has been renamed, and none shadows ano
         INFO(line);
         const std::string kind = line.substr(line.rfind('/') + 1);
         const std::string quoted = '"' + kind + '"';
-        CHECK((code.find(quoted) != code.npos || others.find(quoted) != others.npos));
+        CHECK((code.contains(quoted) || others.contains(quoted)));
     }
 }
 

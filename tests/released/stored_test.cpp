@@ -39,7 +39,7 @@ TEST_CASE("released: every kind of stored file opens") {
         files.expect(gate + "scenario.toml --regressions regressions", 0, "regressions");
         files.expect("gate scenario.toml --rates rates --corpus 10 --seeds 10", 0, "minimums");
         files.expect("merge shards", 0, "\n4 runs");
-        const bool is_embedded = std::ranges::count(with_embedded_preset, std::string(release)) > 0;
+        const bool is_embedded = std::ranges::contains(with_embedded_preset, std::string(release));
         files.expect("lease --from lease.json", 0, is_embedded ? "30/29.94/10" : "30/23.7/9.7");
         files.expect("check history-held.jsonl.gz", 0, "LOCK-1");
         files.expect("check history-violated.jsonl.gz", 1, "FENCE-2 NoLostUpdate");
@@ -69,7 +69,7 @@ TEST_CASE("released: merged results count each property as their release did") {
             if (property.contains("idle")) property.emplace("not_exercised", property.at("idle"));
             property.erase("idle");
             INFO(release << " " << property.dump());
-            CHECK(std::any_of(now.begin(), now.end(), [&](const nlohmann::json& one) {
+            CHECK(std::ranges::any_of(now, [&](const nlohmann::json& one) {
                 nlohmann::json both = one;
                 both.update(property);
                 return both == one;

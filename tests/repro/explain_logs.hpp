@@ -151,7 +151,7 @@ private:
 };
 
 inline bool contains(const std::string& text, std::string_view part) {
-    return text.find(part) != std::string::npos;
+    return text.contains(part);
 }
 
 inline bool shows_step(const repro::Explanation& why, std::string_view words) {

@@ -42,13 +42,12 @@ void is_well_formed(const Explained& e) {
     CHECK(why.at == first.at);
     CHECK(why.begins == why.story.front().at);
     CHECK(why.story.back().at == first.at);
-    CHECK(std::count_if(why.story.begin(), why.story.end(),
-                        [](const auto& step) { return step.decisive; }) == 1);
+    CHECK(std::ranges::count_if(why.story, [](const auto& step) { return step.decisive; }) == 1);
     REQUIRE(!why.chain.empty());
-    CHECK(std::is_sorted(why.chain.begin(), why.chain.end()));
+    CHECK(std::ranges::is_sorted(why.chain));
     CHECK(why.chain.back() == why.story.back().position);
     for (const auto& step : why.story) {
-        CHECK(std::binary_search(why.chain.begin(), why.chain.end(), step.position));
+        CHECK(std::ranges::binary_search(why.chain, step.position));
         CHECK(e.outcome.log[step.position].at == step.at);
         CHECK(!step.text.empty());
     }
@@ -83,7 +82,7 @@ TEST_CASE("explain: reads that nobody fences, and writes after the release") {
 TEST_CASE("explain: an application that does not read again under a new grant") {
     const auto e = explained("calm", PropertyId::Fence2, {"workload.mistake=reuses-state"});
     is_well_formed(e);
-    CHECK(e.why.cause.find("did not read store again") != std::string::npos);
+    CHECK(e.why.cause.contains("did not read store again"));
     CHECK(e.why.fencing.find("cannot help") == 0);
 }
 
@@ -123,13 +122,13 @@ TEST_CASE("explain: whatever is said to be violated, wherever, is told in order"
                 INFO(name << ": " << properties::code_of(id) << " at event " << violation.ordinal);
                 REQUIRE(!why.story.empty());
                 CHECK(why.story.size() <= 10);
-                CHECK(std::is_sorted(why.chain.begin(), why.chain.end()));
-                CHECK(std::is_sorted(
-                    why.story.begin(), why.story.end(),
-                    [](const auto& a, const auto& b) { return a.position < b.position; }));
+                CHECK(std::ranges::is_sorted(why.chain));
+                CHECK(std::ranges::is_sorted(why.story, [](const auto& a, const auto& b) {
+                    return a.position < b.position;
+                }));
                 CHECK(why.story.back().at == violation.at);
                 CHECK(!why.harm.empty());
-                CHECK(why.cause.find("  ") == std::string::npos);
+                CHECK(!why.cause.contains("  "));
             }
     }
 }

@@ -129,7 +129,7 @@ TEST_CASE("explain: two leaders of a term, and the vote that was forgotten") {
                    "n3 voted for n1 in term 4 at 0.100. It stopped at 0.200 and started again. It "
                    "also voted for n2 in the same term at 0.400."));
     CHECK(contains(decisive_step(why), "loses power"));
-    CHECK(std::count(why.processes.begin(), why.processes.end(), n3) == 1);
+    CHECK(std::ranges::count(why.processes, n3) == 1);
 }
 
 TEST_CASE("explain: a grant that the next leader did not know of") {

@@ -72,7 +72,7 @@ TEST_CASE("repro: what is shrunk fails for the same reason, is minimal, and is a
     const repro::Shrunk shrunk = repro::shrink(scenario, 1, why);
     CHECK(shrunk.minimal);
     const auto found = repro::fingerprints(run(shrunk.scenario, shrunk.seed));
-    CHECK(std::find(found.begin(), found.end(), why) != found.end());
+    CHECK(std::ranges::contains(found, why));
     CHECK(shrunk.after.servers == 1);
     CHECK(shrunk.after.clients == 2);
     CHECK(shrunk.after.faults == 1);
@@ -89,7 +89,7 @@ TEST_CASE("repro: every chain of simpler scenarios ends, and all in it are scena
     for (auto next = repro::simpler(at); !next.empty(); next = repro::simpler(at)) {
         REQUIRE(++steps < 20'000);
         CHECK_FALSE(next.back().scenario == at);
-        CHECK_FALSE(scenario::check(next.back().scenario));
+        CHECK(scenario::check(next.back().scenario));
         at = next.back().scenario;
     }
 }

@@ -137,7 +137,7 @@ TEST_CASE("story: verbose tells every event with its fields, and every message")
     options.verbose = true;
     const std::string text = repro::tell_story(log.outcome(), {}, options);
     CHECK(text == golden("story_verbose.txt", text));
-    CHECK(repro::tell_story(log.outcome(), {}).find("vote-cast") == std::string::npos);
+    CHECK(!repro::tell_story(log.outcome(), {}).contains("vote-cast"));
 }
 
 TEST_CASE("story: what is left out is counted") {
@@ -147,9 +147,9 @@ TEST_CASE("story: what is left out is counted") {
              static_cast<std::uint64_t>(i));
     log.at(9'000, n1, events::BecameLeader{Term(2), LogIndex(5), 0});
     const std::string text = repro::tell_story(log.outcome(), {});
-    CHECK(text.find("20 grants, 19 releases, 19 writes") != std::string::npos);
-    CHECK(text.find("is elected leader, term 2") != std::string::npos);
-    CHECK(text.find("renewal") == std::string::npos);
+    CHECK(text.contains("20 grants, 19 releases, 19 writes"));
+    CHECK(text.contains("is elected leader, term 2"));
+    CHECK(!text.contains("renewal"));
 }
 
 TEST_CASE("story: a deadline of a session that holds nothing is not told") {
@@ -177,9 +177,9 @@ TEST_CASE("story: an excused violation is told as such") {
     report.first->excused_by =
         properties::Need{sim::Assumption::ClockRate, sim::ProcessKind::Client};
     const std::string text = repro::tell_story(log.outcome(), {});
-    CHECK(text.find("EXCUSED") != std::string::npos);
-    CHECK(text.find("VIOLATED") == std::string::npos);
-    CHECK(text.find("BELIEF-1 TruthfulDeadline: both may act") != std::string::npos);
+    CHECK(text.contains("EXCUSED"));
+    CHECK(!text.contains("VIOLATED"));
+    CHECK(text.contains("BELIEF-1 TruthfulDeadline: both may act"));
 }
 
 }  // namespace lockstep::test

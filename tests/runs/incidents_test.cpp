@@ -64,7 +64,7 @@ TEST_CASE("incidents: the documentation lists each") {
     const std::string text{std::istreambuf_iterator<char>(page), {}};
     for (const std::string& name : names(false)) {
         INFO(name);
-        CHECK(text.find("`" + name + "`") != std::string::npos);
+        CHECK(text.contains("`" + name + "`"));
     }
 }
 

@@ -44,7 +44,7 @@ TEST_CASE("patterns: quick restarts, lasting losses and copies meet the optional
         std::set<FaultKind> met;
         for (std::uint64_t seed = 1; seed <= 200; ++seed) {
             const scenario::Resolved drawn = harness::resolve(swarm, seed);
-            CHECK_FALSE(scenario::check_pinned(scenario::pinned(swarm, drawn)));
+            CHECK(scenario::check_pinned(scenario::pinned(swarm, drawn)));
             if (drawn.operations.empty() || !drawn.checkpoint_every) continue;
             for (const sim::Fault& fault : drawn.plan)
                 if ((fault.kind == FaultKind::CrashLoop && fault.amount < milliseconds(20)) ||

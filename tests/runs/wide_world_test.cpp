@@ -81,7 +81,7 @@ TEST_CASE("runs: wide seeds are valid repros, with leases far below and above an
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
         const scenario::Resolved drawn = harness::resolve(wide, seed);
         CHECK(scenario::check(scenario::pinned(wide, drawn))
-                  .value_or(scenario::Objection())
+                  .error_or(scenario::Objection())
                   .message.empty());
         below += drawn.ttl * 2 < drawn.election_max ? 1 : 0;
         above += drawn.ttl > drawn.election_max * 8 ? 1 : 0;

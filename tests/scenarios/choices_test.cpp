@@ -57,7 +57,7 @@ TEST_CASE("scenario: one key's draw does not depend on the others") {
 
 TEST_CASE("scenario: what --set gives is not drawn") {
     Scenario scenario = with_draws("cluster.servers = [\"1\", \"5\"]\ncluster.locks = [\"2\"]\n");
-    REQUIRE_FALSE(apply_sets(scenario, {"cluster.servers=3"}));
+    REQUIRE(apply_sets(scenario, {"cluster.servers=3"}));
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
         CHECK(resolve(scenario, seed).servers.size() == 3);
         CHECK(resolve(scenario, seed).locks.size() == 2);
@@ -81,24 +81,24 @@ TEST_CASE("scenario: each seed draws the times of a fault from their ranges") {
     const auto again = parse_scenario(to_toml(scenario), "again.toml");
     REQUIRE(again);
     CHECK(resolve(again.value(), 7).plan == resolve(scenario, 7).plan);
-    REQUIRE_FALSE(apply_sets(scenario, {"fault[1].at=3s"}));
+    REQUIRE(apply_sets(scenario, {"fault[1].at=3s"}));
     CHECK(resolve(scenario, 7).plan.front().start == seconds(3));
-    REQUIRE_FALSE(apply_sets(scenario, {"fault[1].at=7s..8s"}));
+    REQUIRE(apply_sets(scenario, {"fault[1].at=7s..8s"}));
     CHECK(resolve(scenario, 7).plan.front().start >= seconds(7));
-    CHECK(apply_sets(scenario, {"fault[1].at=8s..7s"}));
-    CHECK(apply_sets(scenario, {"fault[1].kind=pause..cut"}));
+    CHECK(!apply_sets(scenario, {"fault[1].at=8s..7s"}));
+    CHECK(!apply_sets(scenario, {"fault[1].kind=pause..cut"}));
     // Only few of the drawn pairs are possible.
-    REQUIRE_FALSE(apply_sets(
-        scenario, {"run.faults_for=60s", "fault[1].at=0s..50s", "fault[1].for=59900ms"}));
+    REQUIRE(apply_sets(scenario,
+                       {"run.faults_for=60s", "fault[1].at=0s..50s", "fault[1].for=59900ms"}));
     for (std::uint64_t seed = 1; seed <= 20; ++seed)
         CHECK(resolve(scenario, seed).plan.front().start <= milliseconds(100));
-    REQUIRE_FALSE(apply_sets(scenario, {"fault[1].kind=loss", "fault[1].chance=10%..30%",
-                                        "fault[1].at=1s", "fault[1].for=1s"}));
+    REQUIRE(apply_sets(scenario, {"fault[1].kind=loss", "fault[1].chance=10%..30%",
+                                  "fault[1].at=1s", "fault[1].for=1s"}));
     const auto chance = resolve(scenario, 3).plan.front().ppm;
     CHECK((chance >= 100'000 && chance <= 300'000));
     // The fault needs only to go together with the drawn values.
-    REQUIRE_FALSE(apply_sets(scenario, {"draw.cluster.servers=5,7", "fault[1].aim=n5"}));
-    CHECK(apply_sets(scenario, {"draw.cluster.servers=3,1", "fault[1].aim=n5"}));
+    REQUIRE(apply_sets(scenario, {"draw.cluster.servers=5,7", "fault[1].aim=n5"}));
+    CHECK(!apply_sets(scenario, {"draw.cluster.servers=3,1", "fault[1].aim=n5"}));
 }
 
 TEST_CASE("scenario: a cut of several processes separates two sides") {

@@ -174,9 +174,8 @@ TEST_CASE("scenario: drawn operations are valid, of every kind, and follow the l
         CAPTURE(spares, seed);
         const std::vector<Operation> drawn = scenario::draw_operations(s, seed);
         Scenario listed = s;
-        listed.operations.insert(listed.operations.end(), drawn.begin(), drawn.end());
-        const auto objection = scenario::check(listed);
-        REQUIRE((objection ? objection->message : "") == "");
+        listed.operations.append_range(drawn);
+        REQUIRE(scenario::check(listed).error_or(scenario::Objection()).message == "");
         CHECK(scenario::resolve(s, seed).operations == listed.operations);
         counts.insert(drawn.size());
         for (const Operation& one : drawn) kinds.insert(one.kind);

@@ -38,7 +38,7 @@ public:
     SessionId in_shard(std::string_view key) const { return {number("group"), number(key)}; }
     SessionId session() const { return in_shard("session"); }
     bool is_one_of(std::initializer_list<std::string_view> names) const {
-        return std::ranges::count(names, name) > 0;
+        return std::ranges::contains(names, name);
     }
 
 private:

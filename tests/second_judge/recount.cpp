@@ -43,8 +43,8 @@ void Recount::read(std::string_view line) {
     follow_wishes(event, unserved);
     if (turns_.size() >= turns) return;
     for (const auto& [lock, asked] : requests_)
-        if (std::ranges::count(turns_, lock,
-                               [](const Turn& turn) { return number_in(turn.lock); }) == 0)
+        if (!std::ranges::contains(turns_, lock,
+                                   [](const Turn& turn) { return number_in(turn.lock); }))
             left_alone_[lock].push_back(now_);
 }
 
@@ -183,7 +183,7 @@ void Recount::follow_grants(const Event& event) {
             return one.lock == grant.lock && one.session != grant.session;
         });
         const auto newer = is_told_.upper_bound({grant.lock, grant.token});
-        const bool is_stale = std::ranges::count(expired_, grant.session) > 0 ||
+        const bool is_stale = std::ranges::contains(expired_, grant.session) ||
                               (newer != is_told_.end() && newer->first.first == grant.lock);
         if (other != grants_.end() && other->token <= grant.token)
             interrupt(SessionId(other->session));

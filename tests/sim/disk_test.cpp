@@ -371,7 +371,7 @@ TEST_CASE("disk: each number of surviving writes comes about as often") {
         for (int i = 0; i < 4; ++i) b.append("log", "w");
         b.lose_power();
         const std::string left = b.read("log");
-        ++kept[static_cast<std::size_t>(std::count(left.begin(), left.end(), 'w'))];
+        ++kept[static_cast<std::size_t>(std::ranges::count(left, 'w'))];
     }
     REQUIRE(kept.size() == 5);
     for (const auto& [writes, times] : kept) CHECK((times > 130 && times < 270));

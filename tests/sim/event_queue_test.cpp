@@ -38,7 +38,7 @@ TEST_CASE("sim: the queue agrees with sorting under interleaved pushes and pops"
             expected.emplace_back(time, tie, sequence);
             continue;
         }
-        const auto least = std::min_element(expected.begin(), expected.end());
+        const auto least = std::ranges::min_element(expected);
         const SimTime due{std::get<0>(*least)};
         QueueEntry entry;
         REQUIRE_FALSE(queue.take(due - nanoseconds(1), entry));

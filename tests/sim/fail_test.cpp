@@ -2,6 +2,8 @@
 #include "tests/sim/scripted.hpp"
 #include "tests/support/catch.hpp"
 
+#include <algorithm>
+
 namespace lockstep::sim::fail_tests {
 
 using test::Lines;
@@ -46,9 +48,9 @@ TEST_CASE("sim: a process that fails ends its callback, does nothing more, and c
     CHECK(rig.world.restarts_pending() == 1);
     Lines said = rig.said();
     CHECK(said.front() == "p starts");
-    CHECK(std::count(said.begin(), said.end(), "p goes on") == 1);
+    CHECK(std::ranges::count(said, "p goes on") == 1);
     CHECK(said.back() == "peer got 9");
-    CHECK(std::count(said.begin(), said.end(), "p timer") == 0);
+    CHECK(!std::ranges::contains(said, "p timer"));
     for (auto at = said.begin(); at != said.end(); ++at)
         if (*at == "p got 2") CHECK(*(at + 1) == "p got 1");  // never after it
     REQUIRE(rig.count<ProcessStopped>() == 1);

@@ -65,11 +65,11 @@ TEST_CASE("fault: every kind says in a line what it is, and of which message if 
         Fault fault = make(static_cast<FaultKind>(i), "x", {}, seconds(1));
         const std::string label = fault.label();
         CHECK(label.size() > std::string(" for 1s").size() + 3);
-        CHECK(label.find('x') != std::string::npos);
+        CHECK(label.contains('x'));
         labels.insert(label);
         if (!fields_of(fault.kind).message_optional) continue;
         fault.message = "acquire";
-        CHECK(fault.label().find("of acquire") != std::string::npos);
+        CHECK(fault.label().contains("of acquire"));
     }
     CHECK(labels.size() == fault_kinds);
 }

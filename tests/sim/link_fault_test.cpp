@@ -160,7 +160,7 @@ TEST_CASE("fault: a dead connection carries nothing, until its timeout resets it
     const Lines said = w.said();
     for (const char* line : {"c got 3", "a reset by 2", "b reset by 1", "b got 4"})
         CHECK(std::ranges::count(said, line) == 1);
-    CHECK(std::ranges::count(said, "b got 2") == 0);
+    CHECK(!std::ranges::contains(said, "b got 2"));
 }
 
 TEST_CASE("fault: a reset loses what is in flight, tells both ends, and is over at once") {
@@ -182,8 +182,7 @@ TEST_CASE("fault: a reset loses what is in flight, tells both ends, and is over 
     // With c there was no connection.
     CHECK(w.count<LinkWasReset>() == 2);
     const std::string told = w.troubles();
-    for (const char* blip : {"1>2 on, 1>2 off", "2>1 on, 2>1 off"})
-        CHECK(told.find(blip) != std::string::npos);
+    for (const char* blip : {"1>2 on, 1>2 off", "2>1 on, 2>1 off"}) CHECK(told.contains(blip));
 }
 
 TEST_CASE("fault: a fault of one kind of message leaves the others alone") {

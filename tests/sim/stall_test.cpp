@@ -200,9 +200,8 @@ TEST_CASE("sim: a fiber can be stalled alone, and the callbacks alone") {
     rig.run_for(Duration{});
     CHECK(rig.said() == Lines{"p worker"});
     REQUIRE(rig.count<Paused>() == 2);
-    const auto paused = std::find_if(rig.events.begin(), rig.events.end(), [](const auto& e) {
-        return std::holds_alternative<Paused>(e.event);
-    });
+    const auto paused = std::ranges::find_if(
+        rig.events, [](const auto& e) { return std::holds_alternative<Paused>(e.event); });
     CHECK(std::get<Paused>(paused->event).strand == 2);
 }
 

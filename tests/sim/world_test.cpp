@@ -173,8 +173,7 @@ TEST_CASE("sim: datagrams are lost and doubled about as often as asked, and over
         overtaken = overtaken || number < highest;
         highest = std::max(highest, number);
     }
-    const auto twice =
-        std::count_if(copies.begin(), copies.end(), [](const auto& c) { return c.second == 2; });
+    const auto twice = std::ranges::count_if(copies, [](const auto& c) { return c.second == 2; });
     CHECK(copies.size() > sent * 78 / 100);
     CHECK(copies.size() < sent * 82 / 100);
     CHECK(twice > 320);

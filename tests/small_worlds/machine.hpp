@@ -55,7 +55,7 @@ struct Machine {
         if (record.truncate_from)
             std::erase_if(disk.entries,
                           [&](const auto& entry) { return entry.index >= record.truncate_from; });
-        disk.entries.insert(disk.entries.end(), record.entries.begin(), record.entries.end());
+        disk.entries.append_range(record.entries);
         synced = record.id;
         unsynced.erase(unsynced.begin());
         return synced;

@@ -100,7 +100,7 @@ public:
         }
         if (mode_ == Mode::Walk) {
             std::erase(in_flight_, step.input);
-            in_flight_.insert(in_flight_.end(), sent.begin(), sent.end());
+            in_flight_.append_range(sent);
         }
         state.checker.check({&view(state, 0), &view(state, 1), &view(state, 2)}, replica);
         if (!state.checker.commits.empty())

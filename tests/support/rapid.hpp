@@ -53,7 +53,7 @@ void check_property(const std::string& name, Testable&& testable,
     // A property that logs its steps with RC_LOG has no use for the bare numbers behind them.
     if (result.template is<rc::detail::FailureResult>()) {
         auto& failure = result.template get<rc::detail::FailureResult>();
-        if (failure.description.find("Log:") != std::string::npos) failure.counterExample.clear();
+        if (failure.description.contains("Log:")) failure.counterExample.clear();
     }
     std::ostringstream text;
     rc::detail::printResultMessage(result, text);

@@ -85,7 +85,7 @@ TEST_CASE("text: within a width, the last column and notes are broken at spaces"
           "n     a-word-that-does-not-fit-at-all\n"
           "  a note that is longer\n"
           "  than that, too\n");
-    CHECK(table.text({}, "", 0).find("four five six\n") != std::string::npos);
+    CHECK(table.text({}, "", 0).contains("four five six\n"));
 }
 
 TEST_CASE("text: what comes from elsewhere does nothing to a terminal") {

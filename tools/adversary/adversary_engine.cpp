@@ -169,21 +169,22 @@ public:
                       properties::PropertyId id) const override {
         return is_checked_in(properties::CheckedIn::Adversary, id);
     }
-    std::optional<scenario::Objection> check(const scenario::Scenario& scenario) const override {
+    scenario::Checked check(const scenario::Scenario& scenario) const override {
         if (scenario.workload.work_within ||
-            std::ranges::count(scenario.draws, "workload.work_within", &scenario::Choice::key) > 0)
-            return {
-                {"workload.work_within", "leave it out, because the adversary runs no workers"}};
+            std::ranges::contains(scenario.draws, "workload.work_within", &scenario::Choice::key))
+            return scenario::Objection{"workload.work_within",
+                                       "leave it out, because the adversary runs no workers"};
         if (!scenario.workload.worker.empty())
-            return {{"service", "the adversary runs no workers; use a scenario such as chaos"}};
+            return scenario::Objection{
+                "service", "the adversary runs no workers; use a scenario such as chaos"};
         if (scenario.swarm || !scenario.faults.empty())
-            return {{scenario.swarm ? "swarm" : "fault[1].kind",
-                     "leave the faults out, because the adversary makes its own; "
-                     "service_settings.moves can list its moves"}};
+            return scenario::Objection{scenario.swarm ? "swarm" : "fault[1].kind",
+                                       "leave the faults out, because the adversary makes its own; "
+                                       "service_settings.moves can list its moves"};
         if (scenario::value_of(scenario, "cluster.clients") == "0")
-            return {
-                {"cluster.clients", "expected at least 1, because the adversary needs a caller"}};
-        return std::nullopt;
+            return scenario::Objection{"cluster.clients",
+                                       "expected at least 1, because the adversary needs a caller"};
+        return {};
     }
 };
 

@@ -105,7 +105,7 @@ Process& ClientChecker::add_process(std::size_t caller, Duration lease) {
 }
 
 Claim& ClientChecker::on_request(Process& process, std::size_t lock, holder::Wish wish) {
-    if (std::ranges::count(open_, &process, &Claim::process) == 0)
+    if (!std::ranges::contains(open_, &process, &Claim::process))
         process.busy_since = stage_.now.time;
     Claim& claim = claims_.emplace_back(
         Claim{&process, lock, std::move(wish), stage_.step(), stage_.now.time});
@@ -547,8 +547,8 @@ void ClientChecker::on_observed(const Claim& watch, const holder::Answer& answer
     const Grant* grant = http_.find(watch.lock, answer.token);
     const bool has_names = grant == nullptr || (answer.holder == grant->label &&
                                                 answer.value == model.call_for(*grant).value);
-    const bool was_true = std::ranges::count(model.since(watch.requested.step), answer.token,
-                                             &CallModel::State::token) > 0;
+    const bool was_true = std::ranges::contains(model.since(watch.requested.step), answer.token,
+                                                &CallModel::State::token);
     LOCKSTEP_PROMISE_WITH(stage_, kinds::observes_wrong_holder,
                           answer.kind == holder::Answer::Kind::Yes && was_true && has_names,
                           Clue({model.clue().facts}),

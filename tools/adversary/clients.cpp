@@ -512,7 +512,7 @@ void Clients::on_fault_free() {
             const Connection& connection = connections_[place];
             const bool lives =
                 connection.number && (stage.members & only(connection.server)) != 0 &&
-                std::ranges::count(http().open_at(connection.server), *connection.number) > 0;
+                std::ranges::contains(http().open_at(connection.server), *connection.number);
             if (lives || connection.seat == nullptr ||
                 connection.answer_due != sim::SimTime::never())
                 continue;

@@ -315,7 +315,7 @@ void Cluster::lag(Host& host, Choices& choices) {
     loses_ = true;
     const auto is_behind = [&] {
         // A leader keeps the entries just before its snapshot, and each keeps a few more or less.
-        const std::uint64_t tail = std::min<std::uint64_t>(stage.settings.tail_entries, 8) + 3;
+        const std::uint64_t tail = std::min<std::uint64_t>(stage.settings.raft.tail_entries, 8) + 3;
         return replica(*leader, 0).first_index().value > replica(host, 0).last_index().value + tail;
     };
     for (int left = 16; left > 0 && !is_behind(); --left)

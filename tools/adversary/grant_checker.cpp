@@ -207,7 +207,7 @@ void GrantChecker::follow_queues() {
                         names.empty() ? "empty" : joined(names));
         }
         const SessionId holder = table_.holder(id);
-        const bool is_new = std::ranges::count(outcome_.granted, id, &lock::Hold::lock) > 0;
+        const bool is_new = std::ranges::contains(outcome_.granted, id, &lock::Hold::lock);
         check_queue_order(name, queues_[lock], queue, is_new ? &holder : nullptr, name_of);
         queues_[lock] = queue;
     }

@@ -45,7 +45,7 @@ std::optional<HttpAnswer> read_http_answer(const std::string& body,
     if (json.contains("locks"))
         for (const nlohmann::json& lock : json.at("locks"))
             answer.locks.push_back(read_lock(lock, locks));
-    if (std::ranges::count(answer.locks, locks.size(), &HttpAnswer::Lock::lock) > 0)
+    if (std::ranges::contains(answer.locks, locks.size(), &HttpAnswer::Lock::lock))
         return std::nullopt;
     return answer;
 } catch (const nlohmann::json::exception&) {

@@ -361,7 +361,7 @@ void HttpChecker::on_session(const HttpCall& call, const HttpAnswer& answer) {
             grant->session != call.session_in(group_of(lock)))
             continue;
         LOCKSTEP_PROMISE(stage_, kinds::live_grant_denied,
-                         std::ranges::count(answer.locks, lock, &HttpAnswer::Lock::lock) > 0 ||
+                         std::ranges::contains(answer.locks, lock, &HttpAnswer::Lock::lock) ||
                              (call.partial && models_[lock].is_revoked(*grant)),
                          "{} {} leaves out that {} holds {} with token {}", call.method,
                          call.target, grant->label, stage_.lock_text(lock), cite(grant->token));
@@ -378,7 +378,7 @@ void HttpChecker::on_closed(const HttpCall& call) {
             grant != nullptr && grant->session == session &&
             !(model.call_for(*grant).at_least.ns > 0 && model.is_closed(session, true));
         const bool waits =
-            std::ranges::count(model.now().queue, session, &CallModel::Place::session) > 0;
+            std::ranges::contains(model.now().queue, session, &CallModel::Place::session);
         LOCKSTEP_PROMISE(stage_, kinds::closed_but_kept, !holds && !waits,
                          "{} is told that session {} is closed, but it still {} {}", label_of(call),
                          call.session, holds ? "holds" : "waits for", stage_.lock_text(lock));

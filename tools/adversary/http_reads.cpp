@@ -83,7 +83,7 @@ void HttpChecker::on_list(const HttpCall& call, const HttpAnswer& answer) {
         const auto is_held = [](const CallModel::State& state) { return bool(state.token); };
         LOCKSTEP_PROMISE(
             stage_, kinds::live_grant_denied,
-            std::ranges::count(answer.locks, lock, &HttpAnswer::Lock::lock) > 0 ||
+            std::ranges::contains(answer.locks, lock, &HttpAnswer::Lock::lock) ||
                 !std::ranges::all_of(models_[lock].since(call.fate.sent.step), is_held),
             "{} {} leaves out {}, which was held during the whole call", call.method, call.target,
             name);

@@ -79,7 +79,7 @@ void HttpChecker::on_taken(const HttpCall& call) {
     const auto has_session = [&](const CallModel::State& state) {
         const Grant* grant = find(call.lock, state.token);
         return (grant != nullptr && grant->session == session) ||
-               std::ranges::count(state.queue, session, &CallModel::Place::session) > 0;
+               std::ranges::contains(state.queue, session, &CallModel::Place::session);
     };
     const auto is_rival = [&](const HttpCall& other) {
         return other.verb == Verb::Acquire && other.lock == call.lock &&

@@ -70,7 +70,7 @@ std::span<const std::byte> LogDisk::content() const {
 void LogDisk::on_records(std::span<const std::byte> bytes) {
     File& file = *find(log_->name());
     if (file.records.empty()) file.records = file.bytes;
-    file.records.insert(file.records.end(), bytes.begin(), bytes.end());
+    file.records.append_range(bytes);
 }
 
 Clue LogDisk::clue_of_refusal(std::string_view reason, bool can_folder_matter) const {
@@ -251,7 +251,7 @@ void LogDisk::install(const std::string& file, std::span<const std::byte> bytes)
 bool LogDisk::append(const std::string& file, std::span<const std::byte> bytes) {
     File*& to = folder_[file];
     if (to == nullptr) to = &files_.emplace_back();
-    to->bytes.insert(to->bytes.end(), bytes.begin(), bytes.end());
+    to->bytes.append_range(bytes);
     if (file == log_->name()) at_worst_.clear();
     return true;
 }

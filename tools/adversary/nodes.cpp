@@ -131,7 +131,7 @@ node::CallId Nodes::id_of_call(const Host& host, std::size_t number) const {
 }
 
 void Nodes::hang_up(Host& host, std::size_t number) {
-    if (std::ranges::count(http().open_at(host.id), number) == 0) return;
+    if (!std::ranges::contains(http().open_at(host.id), number)) return;
     http().on_hangup(number);
     node_of(host).on_hangup(id_of_call(host, number), {host.clock}, effects_);
     collect(host);

@@ -33,7 +33,7 @@ void check_queue_order(const std::string& lock, const std::vector<Waiter>& befor
     const Waiter* due = served;
     auto next = after.begin();
     for (const Waiter& waiter : before) {
-        if (!is_served(waiter) && std::ranges::count(after, waiter) == 0) continue;
+        if (!is_served(waiter) && !std::ranges::contains(after, waiter)) continue;
         if (due == nullptr && next == after.end()) return;  // the waiter had two places
         const Waiter& first = due != nullptr ? *std::exchange(due, nullptr) : *next++;
         if (first == waiter) continue;

@@ -78,7 +78,7 @@ std::string command_in(const CLI::App& app) {
 /// Recognises an option that belongs to `run`, or that is a key of scenarios. `known` has the
 /// options of the command.
 std::string advice_for(const std::string& option, const std::vector<std::string>& known) {
-    const auto has = [&](const char* name) { return std::ranges::count(known, name) > 0; };
+    const auto has = [&](const char* name) { return std::ranges::contains(known, name); };
     if (!has("--set") || (option == "--ttl" && has("--lease"))) return "";
     if (option == "--seed")
         return fmt::format("to run one seed, type: {} run SCENARIO --seed N{}",
@@ -97,8 +97,8 @@ std::string advice_for(const std::string& option, const std::vector<std::string>
 /// Explains an unexpected argument. Suggests the option that the user may have meant.
 std::string about_extras(const CLI::App& app) {
     const auto extras = app.remaining(true);
-    const auto option = std::find_if(extras.begin(), extras.end(),
-                                     [](const auto& word) { return word.starts_with('-'); });
+    const auto option =
+        std::ranges::find_if(extras, [](const auto& word) { return word.starts_with('-'); });
     std::vector<std::string> names;
     std::vector<const CLI::App*> asked{&app};
     for (const CLI::App* command : app.get_subcommands()) asked.push_back(command);
@@ -111,15 +111,15 @@ std::string about_extras(const CLI::App& app) {
             !extra.empty() && extra.find_first_not_of("0123456789") == std::string::npos;
         for (const auto& [meant, fits] : {std::pair{"--seeds", is_number},
                                           {"--seed", is_number},
-                                          {"--set", extra.find('=') != std::string::npos}})
-            if (fits && std::ranges::count(names, meant) > 0)
+                                          {"--set", extra.contains('=')}})
+            if (fits && std::ranges::contains(names, meant))
                 return fmt::format("'{0}' was not expected; did you mean {1} {0}?", extra, meant);
         return fmt::format("'{}' was not expected", extra);
     }
     const std::string word = option->substr(0, option->find('='));
     // The user wrote an option of the command before the command.
     if (const auto command = command_in(app);
-        !command.empty() && std::find(names.begin(), names.end(), word) != names.end())
+        !command.empty() && std::ranges::contains(names, word))
         return fmt::format("write {} after the command: {} {} ...", word, command, word);
     if (const std::string advice = advice_for(word, names); !advice.empty())
         return fmt::format("no option is called '{}'; {}", word, advice);
@@ -166,17 +166,17 @@ int dispatch(const cli::Program& program, int argc, char** argv) {
         // has no effect. Check the file first, because its error explains this better.
         const bool lacks = dynamic_cast<const CLI::RequiredError*>(&e) != nullptr;
         if (const cli::Command* command = line.find(command_in(app)); lacks && command != nullptr)
-            if (const auto error = line.apply_settings(*command))
-                return static_cast<int>(cli::bad_input(*error));
+            if (const auto done = line.apply_settings(*command); !done)
+                return static_cast<int>(cli::bad_input(done.error()));
         const bool extras = dynamic_cast<const CLI::ExtrasError*>(&e) != nullptr;
         return refuse(extras ? about_extras(app) : e.what(), command_in(app));
     }
     const cli::Command& command = *line.find(command_in(app));
     if (command.hand_over != nullptr)
-        if (const auto error = command.hand_over(argv))
-            return static_cast<int>(cli::bad_input(*error));
-    if (const auto error = line.apply_settings(command))
-        return static_cast<int>(cli::bad_input(*error));
+        if (const auto done = command.hand_over(argv); !done)
+            return static_cast<int>(cli::bad_input(done.error()));
+    if (const auto done = line.apply_settings(command); !done)
+        return static_cast<int>(cli::bad_input(done.error()));
     if (command.prepare) command.prepare();
     return static_cast<int>(command.run());
 }

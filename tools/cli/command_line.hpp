@@ -35,7 +35,7 @@ struct Command {
     std::any arguments{};
     std::function<ExitCode()> run{};
     /// May replace this process by another program, before the settings file is read.
-    std::optional<Error> (*hand_over)(char** argv) = nullptr;
+    Result<void> (*hand_over)(char** argv) = nullptr;
     /// Runs after all options and settings are known.
     std::function<void()> prepare{};
     /// False if it only prints information, so that it works even if the settings file has errors.
@@ -92,7 +92,7 @@ public:
     /// command line does not give. A key at the top of the file applies to every command with such
     /// an option. A key in a table applies only to the command of that name, and has priority. A
     /// missing file is an error only if --config names it.
-    std::optional<Error> apply_settings(const Command& command);
+    Result<void> apply_settings(const Command& command);
 
 private:
     CLI::App app_;

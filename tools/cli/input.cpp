@@ -35,11 +35,11 @@ Error error_of(std::string message) {
 
 Result<Ppm> parse_drift(const char* option, const std::string& text) {
     Ppm drift;
-    const scenario::Wrong expected = scenario::parse(text, drift);
-    if (!expected && drift.value >= 0 && drift.value < million) return drift;
+    const scenario::Parsed parsed = scenario::parse(text, drift);
+    if (parsed && drift.value >= 0 && drift.value < million) return drift;
     return error_of(fmt::format("{}: '{}' is not a clock drift; expected {}", option,
                                 text::printable(text),
-                                expected.value_or("at least 0% and less than 100%")));
+                                parsed.error_or("at least 0% and less than 100%")));
 }
 
 ExitCode bad_input(const Error& error) {
@@ -78,7 +78,7 @@ Result<Selected> selected_by(const std::string& name) {
     namespace fs = std::filesystem;
     if (std::error_code error;
         !fs::is_directory(name, error) ||
-        std::ranges::count(harness::embedded_files(), name, &harness::CatalogueFile::name) > 0)
+        std::ranges::contains(harness::embedded_files(), name, &harness::CatalogueFile::name))
         return Selected{{name}};
     const auto paths = input::files_below(name, ".toml");
     if (!paths) return paths.error();
@@ -102,7 +102,7 @@ std::vector<std::string> or_catalogue(const std::vector<std::string>& names) {
     for (const auto& given : names) {
         const auto selected = selected_by(given);
         for (const std::string& name : selected ? selected.value().scenarios : std::vector{given})
-            if (std::find(all.begin(), all.end(), name) == all.end()) all.push_back(name);
+            if (!std::ranges::contains(all, name)) all.push_back(name);
     }
     if (!names.empty()) return all;
     for (const auto& file : harness::catalogue_files()) all.emplace_back(file.name);
@@ -116,7 +116,7 @@ std::string about_several_leases(const std::string& scenario,
                                  const std::vector<std::string>& sets) {
     constexpr std::string_view key = "lease.ttl=";
     for (const std::string& set : sets)
-        if (set.starts_with(key) && set.find(',') != std::string::npos)
+        if (set.starts_with(key) && set.contains(','))
             return fmt::format(". To compare leases, type: {} lease {} --lease {}",
                                harness::program_name(), text::shell_word(scenario),
                                text::shell_word(set.substr(key.size())));
@@ -219,7 +219,7 @@ Result<std::optional<std::int64_t>> parse_span(const char* flag, const std::stri
     if (text.empty()) return std::optional<std::int64_t>();
     Duration span;
     constexpr Duration longest = seconds(1'000'000);
-    if (scenario::parse(text, span) || span < Duration{} || span > longest)
+    if (!scenario::parse(text, span) || span < Duration{} || span > longest)
         return error_of(fmt::format(
             "{}: '{}' is not a duration; expected a number and ns, us, ms, s, m or h, such as 5ms, "
             "at most 1000000s",

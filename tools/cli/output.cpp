@@ -72,39 +72,40 @@ bool same_file(const std::string& a, const std::string& b) {
 OutputFile::OutputFile(const char* option, std::string path, const char* kind)
     : option_(option), kind_(kind != nullptr ? kind : option), path_(std::move(path)) {}
 
-std::optional<Error> OutputFile::check_content() const {
-    if (!posix::has_content(path_)) return std::nullopt;
+Result<void> OutputFile::check_content() const {
+    if (!posix::has_content(path_)) return {};
     // The JSON of real programs begins with their commands, which can be long.
     std::string head(std::size_t{64} * 1024, '\0');
     std::ifstream(path_, std::ios::binary).read(head.data(), std::ssize(head));
     if (std::ranges::any_of(output_looks, [&](const OutputLook& look) {
             return look.kind == kind_ && ::fnmatch(look.pattern, head.c_str(), FNM_EXTMATCH) == 0;
         }))
-        return std::nullopt;
+        return {};
     return Error{fmt::format("{0}: this file is not empty, and would be lost; write to another "
                              "one, with {0} NEW_FILE",
                              option_),
                  path_};
 }
 
-std::optional<Error> OutputFile::check() const {
-    if (!*this || is_standard_output()) return std::nullopt;
-    if (auto error = check_content()) return error;
-    const auto error = posix::check_writable(path_);
-    if (!error) return std::nullopt;
-    return Error{fmt::format("{}: {}; choose another place", option_, error->message), path_};
+Result<void> OutputFile::check() const {
+    if (!*this || is_standard_output()) return {};
+    if (auto checked = check_content(); !checked) return checked;
+    const auto writable = posix::check_writable(path_);
+    if (writable) return {};
+    return Error{fmt::format("{}: {}; choose another place", option_, writable.error().message),
+                 path_};
 }
 
 void OutputFile::write(std::string_view text) {
-    if (error_) return;
+    if (!written_) return;
     if (is_standard_output()) {
         // run_program() reports an error of this stream.
         std::fwrite(text.data(), 1, text.size(), stdout);
         return;
     }
     // The file may have appeared during the work.
-    if (file_ == nullptr) error_ = check_content();
-    if (error_) return;
+    if (file_ == nullptr) written_ = check_content();
+    if (!written_) return;
     if (file_ == nullptr) file_ = std::make_unique<posix::WholeFile>(path_);
     file_->write(text);
 }
@@ -112,12 +113,12 @@ void OutputFile::write(std::string_view text) {
 std::string OutputFile::close() {
     if (!*this) return "";
     write("");
-    if (file_ != nullptr) error_ = std::exchange(file_, nullptr)->commit();
-    return error_ ? text::printable(path_ + ": " + error_->message) : "";
+    if (file_ != nullptr) written_ = std::exchange(file_, nullptr)->commit();
+    return written_ ? "" : text::printable(path_ + ": " + written_.error().message);
 }
 
-std::optional<Error> check_outputs(const std::vector<const OutputFile*>& outputs,
-                                   const std::vector<std::string>& inputs) {
+Result<void> check_outputs(const std::vector<const OutputFile*>& outputs,
+                           const std::vector<std::string>& inputs) {
     for (std::size_t i = 0; i < outputs.size(); ++i) {
         const OutputFile& one = *outputs[i];
         const auto taken = [&](std::string_view use) {
@@ -131,9 +132,9 @@ std::optional<Error> check_outputs(const std::vector<const OutputFile*>& outputs
                 return taken(fmt::format("used for {}", outputs[k]->option_));
         for (const std::string& input : inputs)
             if (same_file(one.path_, input)) return taken("an input");
-        if (auto error = one.check()) return error;
+        if (auto checked = one.check(); !checked) return checked;
     }
-    return std::nullopt;
+    return {};
 }
 
 bool close_outputs(const std::vector<OutputFile*>& outputs) {

@@ -28,27 +28,27 @@ public:
     explicit operator bool() const { return !path_.empty(); }
     bool is_standard_output() const { return path_ == "-"; }
     /// Returns why this file must not or cannot be written.
-    std::optional<Error> check() const;
+    Result<void> check() const;
     void write(std::string_view text);
     /// Returns the error if the file could not be written whole, or "". Call it only once.
     std::string close();
 
 private:
-    friend std::optional<Error> check_outputs(const std::vector<const OutputFile*>& outputs,
-                                              const std::vector<std::string>& inputs);
-    std::optional<Error> check_content() const;
+    friend Result<void> check_outputs(const std::vector<const OutputFile*>& outputs,
+                                      const std::vector<std::string>& inputs);
+    Result<void> check_content() const;
 
     std::string_view option_;
     std::string_view kind_;
     std::string path_;
     std::unique_ptr<posix::WholeFile> file_;
-    std::optional<Error> error_;
+    Result<void> written_;
 };
 
 /// Call this before the work starts. It also refuses an output that has the same file as another
 /// output, or as one of the `inputs`. List the inputs that can be earlier outputs.
-std::optional<Error> check_outputs(const std::vector<const OutputFile*>& outputs,
-                                   const std::vector<std::string>& inputs = {});
+Result<void> check_outputs(const std::vector<const OutputFile*>& outputs,
+                           const std::vector<std::string>& inputs = {});
 
 /// Closes the files. Prints an error and returns false if one of them could not be written.
 bool close_outputs(const std::vector<OutputFile*>& outputs);

@@ -71,7 +71,7 @@ std::string unknown(CommandLine& line, const std::string& name) {
     std::vector<std::string> keys;
     for (const Command& command : line.commands())
         for (const auto& key : command.has_settings ? keys_of(*command.options) : Words())
-            if (std::find(keys.begin(), keys.end(), key) == keys.end()) keys.push_back(key);
+            if (!std::ranges::contains(keys, key)) keys.push_back(key);
     return fmt::format(
         "no option has this name{} Expected {}, or a table with the name of a command",
         scenario::did_you_mean(name, keys), joined(keys));
@@ -88,7 +88,7 @@ Result<std::vector<CLI::Option*>> options_for(CommandLine& line, const Setting& 
     const auto dot = key.find('.');
     if (dot == std::string::npos) {
         for (const Command& command : line.commands()) {
-            if (!command.has_settings || std::ranges::count(command.own_keys, key) > 0) continue;
+            if (!command.has_settings || std::ranges::contains(command.own_keys, key)) continue;
             if (CLI::Option* option = option_of(*command.options, key)) options.push_back(option);
         }
         if (options.empty()) return refuse(unknown(line, key));
@@ -136,27 +136,26 @@ std::vector<Origin*> open_origins(CommandLine& line) {
 
 }  // namespace
 
-std::optional<Error> CommandLine::apply_settings(const Command& command) {
-    if (no_config_ || !command.has_settings) return std::nullopt;
+Result<void> CommandLine::apply_settings(const Command& command) {
+    if (no_config_ || !command.has_settings) return {};
     const std::string& path = config_;
     std::error_code code;
     // A symbolic link without a target counts as a file: the user wanted it to be read.
     const auto there = std::filesystem::symlink_status(path, code).type();
-    if (app_.count("--config") == 0 && there == std::filesystem::file_type::not_found)
-        return std::nullopt;
+    if (app_.count("--config") == 0 && there == std::filesystem::file_type::not_found) return {};
     const auto loaded = scenario::load_settings(path);
     if (!loaded) return loaded.error();
     // Apply the tables first, because they have priority over the keys at the top.
     for (const bool in_table : {true, false})
         for (const Setting& setting : loaded.value()) {
-            if ((setting.field.key.find('.') != std::string::npos) != in_table) continue;
+            if ((setting.field.key.contains('.')) != in_table) continue;
             const std::vector<Origin*> before = open_origins(*this);
             if (const auto why = apply(*this, setting)) return Error{*why, path, setting.line};
             const std::vector<Origin*> after = open_origins(*this);
             for (Origin* origin : before)
-                if (std::ranges::count(after, origin) == 0) *origin = {path, setting.line};
+                if (!std::ranges::contains(after, origin)) *origin = {path, setting.line};
         }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace lockstep::cli

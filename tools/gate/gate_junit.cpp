@@ -41,10 +41,10 @@ void refine(const GateReport& report, std::size_t subject, text::JunitCase& one)
         // A run that violates several properties is reported with only one of them. This test case
         // stays failed if a failure of the scenario blocks.
         const auto of_subject = [&](const GateFailure& other) { return other.subject == subject; };
-        const auto told = std::find_if(report.failures.begin(), report.failures.end(), of_subject);
-        const bool any = std::any_of(
-            report.failures.begin(), report.failures.end(),
-            [&](const GateFailure& other) { return of_subject(other) && blocks(other.standing); });
+        const auto told = std::ranges::find_if(report.failures, of_subject);
+        const bool any = std::ranges::any_of(report.failures, [&](const GateFailure& other) {
+            return of_subject(other) && blocks(other.standing);
+        });
         if (told == report.failures.end() || any) return;
         one.result = CaseResult::Skipped;
         one.message = fmt::format("{}: reported with {}, seed {}", to_string(told->standing),
@@ -92,7 +92,7 @@ bool is_tolerated(const GateReport& report, const RunCounts& counts, const std::
     for (const GateFailure& failure : report.failures) {
         if (!counts.scenarios.contains(failure.subject)) continue;
         const bool breaks_it = std::ranges::any_of(parts, [&](properties::PropertyId id) {
-            return failure.why.property == id || std::ranges::count(failure.also, id) > 0;
+            return failure.why.property == id || std::ranges::contains(failure.also, id);
         });
         if (breaks_it && blocks(failure.standing)) return false;
         any_passes = any_passes || !blocks(failure.standing);

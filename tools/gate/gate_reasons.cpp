@@ -163,12 +163,12 @@ std::optional<Reason> reason_of(const std::vector<repro::Fingerprint>& of_run,
     const auto is_new = [&](const repro::Fingerprint& why) {
         return find_known(known, why) == nullptr;
     };
-    const auto first = std::find_if(found.begin(), found.end(), is_new);
+    const auto first = std::ranges::find_if(found, is_new);
     if (first == found.end()) return Reason{found.front(), {}};
     Reason reason{*first, {}};
     for (const repro::Fingerprint& why : found)
         if (why.property && why.property != first->property && is_new(why) &&
-            std::ranges::count(reason.also, *why.property) == 0)
+            !std::ranges::contains(reason.also, *why.property))
             reason.also.push_back(*why.property);
     std::sort(reason.also.begin(), reason.also.end());
     return reason;

@@ -332,7 +332,7 @@ private:
         if (swarms == Work::Optional && plan_.whole_catalogue && plan_.min_random_runs > 0 &&
             runs_of_swarms() < swarms_.size() * (plan_.seeds + early_swarm_seeds))
             swarms = Work::Early;
-        if (plan_.min_random_runs == 0 && std::ranges::count(open, Work::Needed) > 0)
+        if (plan_.min_random_runs == 0 && std::ranges::contains(open, Work::Needed))
             std::ranges::replace(open, Work::Optional, Work::None);
         return open;
     }
@@ -527,7 +527,7 @@ private:
              {&stage.batch->exploration, &report_.all.exploration, stage.extra}) {
             if (sum == nullptr) continue;
             sum->done += done;
-            sum->given_up.insert(sum->given_up.end(), ran.given_up.begin(), ran.given_up.end());
+            sum->given_up.append_range(ran.given_up);
             sum->elapsed += ran.elapsed;
         }
         if (done < runs && !is_decided() &&
@@ -541,7 +541,7 @@ private:
         auto sample = sampler_.picked();
         report_.sampled = sample.size();
         if (sample.empty()) return;
-        std::reverse(sample.begin(), sample.end());
+        std::ranges::reverse(sample);
         harness::ExplorePlan plan = plan_until(100);
         plan.subjects = sample.size();
         plan.seeds = 1;

@@ -44,8 +44,8 @@ public:
         : first_of_kinds_(harness::varied_failures(tally, 0)) {}
 
     bool admit(const harness::Failure& failure) {
-        const bool listed = listed_ < seeds_listed ||
-                            std::ranges::find(first_of_kinds_, &failure) != first_of_kinds_.end();
+        const bool listed =
+            listed_ < seeds_listed || std::ranges::contains(first_of_kinds_, &failure);
         ++(listed ? listed_ : left_out_);
         return listed;
     }
@@ -142,7 +142,7 @@ std::string broken_by(properties::PromiseId id, std::span<const harness::Tally> 
                       std::span<const harness::Repeat> repeats) {
     const auto is_part = [id](const properties::Report& report) {
         return report.first &&
-               std::ranges::count(properties::named_promise(id).parts, report.id) > 0;
+               std::ranges::contains(properties::named_promise(id).parts, report.id);
     };
     std::string text;
     for (std::size_t i = 0; i < tallies.size(); ++i)

@@ -53,7 +53,7 @@ harness::Shard shard_of(const StoredResults& results) {
     return results.identity().shard.value_or(harness::Shard{});
 }
 
-std::optional<Error> different(const StoredResults& first, const StoredResults& other) {
+Result<void> check_same_exploration(const StoredResults& first, const StoredResults& other) {
     const auto mine = whole(first.identity());
     const std::string difference = mine.difference(whole(other.identity()).text());
     if (!difference.empty())
@@ -67,17 +67,17 @@ std::optional<Error> different(const StoredResults& first, const StoredResults& 
                                  harness::to_string(shard_of(other)), first.directory(),
                                  harness::to_string(shard_of(first))),
                      other.directory()};
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> overlap(const std::vector<StoredResults>& sorted) {
+Result<void> check_no_overlap(const std::vector<StoredResults>& sorted) {
     for (std::size_t i = 1; i < sorted.size(); ++i)
         if (shard_of(sorted[i - 1]) == shard_of(sorted[i]))
             return Error{
                 fmt::format("part {} is also in {}; name only one of the two",
                             harness::to_string(shard_of(sorted[i])), sorted[i - 1].directory()),
                 sorted[i].directory()};
-    return std::nullopt;
+    return {};
 }
 
 std::string missing_shards(const std::vector<StoredResults>& sorted) {
@@ -99,7 +99,7 @@ std::string missing_shards(const std::vector<StoredResults>& sorted) {
     return list;
 }
 
-std::optional<Error> unfinished(const std::vector<StoredResults>& sorted) {
+Result<void> check_finished(const std::vector<StoredResults>& sorted) {
     if (const std::string list = missing_shards(sorted); !list.empty())
         return Error{fmt::format("there are no results of part {}. Run the missing parts, or add "
                                  "--partial to merge the others",
@@ -120,7 +120,7 @@ std::optional<Error> unfinished(const std::vector<StoredResults>& sorted) {
                                      : " with the program that began it"),
                      results.directory()};
     }
-    return std::nullopt;
+    return {};
 }
 
 /// Up to layout 9, results had no list of demands. Returns the one by which their release judged
@@ -136,7 +136,7 @@ harness::Demands migrated_demands(const harness::Tally& tally, const harness::Re
             ? harness::with_list(tally.demands(), parsed.value(), harness::Origin::Lockstep)
             : harness::with_list(tally.demands(), {}, harness::Origin::Borrowed);
     std::erase_if(demands.list, [&](const harness::Demand& demand) {
-        using enum DemandKind;
+        using enum harness::DemandKind;
         return std::ranges::contains(
                    std::array{RandomKind, Operations, Survival, WaitLimit, WorkLimit},
                    demand.kind) ||
@@ -153,7 +153,7 @@ harness::Demands migrated_demands(const harness::Tally& tally, const harness::Re
 }
 
 /// Passes on the runs of all parts, one subject after another.
-std::optional<Error> replay_all(
+Result<void> replay_all(
     const std::vector<StoredResults>& sorted,
     const std::function<void(std::size_t, const harness::Outcome&, bool)>& take) {
     for (std::size_t subject = 0; subject < sorted.front().about().repeats.size(); ++subject)
@@ -163,11 +163,11 @@ std::optional<Error> replay_all(
                     "cannot read a result again; check that no other program writes to this "
                     "directory",
                     results.directory()};
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> store_merged(const std::vector<StoredResults>& sorted, const Merged& merged,
-                                  const std::string& out) {
+Result<void> store_merged(const std::vector<StoredResults>& sorted, const Merged& merged,
+                          const std::string& out) {
     if (std::error_code code; fs::exists(fs::path(out) / "results", code))
         return Error{"this directory already contains results; choose another one with --out", out};
     const std::vector<harness::Tally>& tallies = merged.batch.tallies;
@@ -176,15 +176,16 @@ std::optional<Error> store_merged(const std::vector<StoredResults>& sorted, cons
     const auto opened = harness::ExploreStore::open(out, merged.identity, harness::encode(about));
     if (!opened) return opened.error();
     harness::ExploreStore& store = *opened.value().store;
-    if (auto error =
+    if (auto status =
             replay_all(sorted, [&](std::size_t subject, const harness::Outcome& run,
-                                   bool is_further) { store.keep(subject, run, is_further); }))
-        return error;
+                                   bool is_further) { store.keep(subject, run, is_further); });
+        !status)
+        return status;
     for (std::size_t i = 0; i < tallies.size(); ++i) store.keep(i, tallies[i].trials().faults);
     store.finish(merged.missing == 0 ? harness::ExploreStore::Ending::Complete
                                      : harness::ExploreStore::Ending::Stopped,
                  merged.batch.exploration.elapsed);
-    if (store.trouble().empty()) return std::nullopt;
+    if (store.trouble().empty()) return {};
     return Error{fmt::format("--out: {}", store.trouble()), {}};
 }
 
@@ -196,12 +197,13 @@ Result<Merged> merge(const std::vector<std::string>& directories, const MergeOpt
     auto& all = opened.value();
     if (all.empty()) return Error{"expected a directory with results", {}};
     for (const auto& results : all)
-        if (const auto error = different(all.front(), results)) return *error;
+        if (const auto status = check_same_exploration(all.front(), results); !status)
+            return status.error();
     std::vector<StoredResults> sorted = std::move(all);
     std::ranges::stable_sort(sorted, {}, [](const auto& part) { return shard_of(part).index; });
-    if (const auto error = overlap(sorted)) return *error;
+    if (const auto status = check_no_overlap(sorted); !status) return status.error();
     if (!options.partial)
-        if (const auto error = unfinished(sorted)) return *error;
+        if (const auto status = check_finished(sorted); !status) return status.error();
     const StoredResults& first = sorted.front();
 
     Merged merged;
@@ -212,11 +214,13 @@ Result<Merged> merge(const std::vector<std::string>& directories, const MergeOpt
     merged.texts = first.about().texts;
     for (std::size_t i = 0; i < batch.repeats.size(); ++i)
         batch.tallies.emplace_back(merged.identity.scenarios[i].first, first.about().demands[i]);
-    if (const auto error =
-            replay_all(sorted, [&](std::size_t i, const harness::Outcome& run, bool is_further) {
+    if (const auto status = replay_all(
+            sorted,
+            [&](std::size_t i, const harness::Outcome& run, bool is_further) {
                 is_further ? batch.tallies[i].add_further(run) : batch.tallies[i].add(run);
-            }))
-        return *error;
+            });
+        !status)
+        return status.error();
     for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
         harness::Tally& tally = batch.tallies[i];
         for (const auto& results : sorted) tally.trials().add(results.trials(i));
@@ -238,7 +242,8 @@ Result<Merged> merge(const std::vector<std::string>& directories, const MergeOpt
     exploration.out_of_time = merged.missing > 0 && all_out_of_time;
     exploration.interrupted = merged.missing > 0 && !all_out_of_time;
     if (!options.out.empty())
-        if (const auto error = store_merged(sorted, merged, options.out)) return *error;
+        if (const auto status = store_merged(sorted, merged, options.out); !status)
+            return status.error();
     return merged;
 }
 

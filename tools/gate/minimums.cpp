@@ -108,7 +108,7 @@ Result<std::vector<Rate>> parse_rates(std::string_view text, const std::string& 
                          file, number};
         };
         if (words.size() != 5) return refuse();
-        const auto feat = std::find(feat_names.begin(), feat_names.end(), words[1]);
+        const auto feat = std::ranges::find(feat_names, words[1]);
         std::istringstream numbers(words[3] + " " + words[4]);
         Rate rate{words[0], static_cast<Feat>(feat - feat_names.begin()), words[2], 0, 0};
         if (feat == feat_names.end() || !(numbers >> rate.hits >> rate.runs) ||

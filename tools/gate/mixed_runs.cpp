@@ -92,8 +92,8 @@ public:
         // seeds, so that more upgrades happen while the table is full. Rare entries need as many.
         SeedOrder order{{}, seed_of(plan_.base), upgrades.planned};
         for (std::size_t i = 0; i < result_.scenarios.size(); ++i) {
-            const bool fills = std::ranges::count(result_.scenarios[i].draws, "limits.waiters",
-                                                  &scenario::Choice::key) > 0;
+            const bool fills = std::ranges::contains(result_.scenarios[i].draws, "limits.waiters",
+                                                     &scenario::Choice::key);
             (fills || result_.scenarios[i].name == harness::rare_entries_variant ? order.major
                                                                                  : order.minor)
                 .push_back(i);
@@ -234,7 +234,7 @@ private:
             found = repro::examine({{&scenario, &tally.failures().front()}}, 1).front();
         const bool fails_with_old =
             only_old && std::ranges::all_of(plain, [&](const repro::Fingerprint& why) {
-                return std::ranges::count(repro::all_fingerprints(*only_old), why) > 0;
+                return std::ranges::contains(repro::all_fingerprints(*only_old), why);
             });
         add(subject, Versions::New, outcome, found.empty() ? plain : found,
             known_in(known_, result_.scenarios[subject].name), fails_with_old);

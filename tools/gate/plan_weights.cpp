@@ -35,7 +35,7 @@ bool is_repeated_swarm(std::string_view scenario) {
 }
 
 bool is_dear(std::string_view scenario) {
-    return std::ranges::count(dear_scenarios, scenario) > 0;
+    return std::ranges::contains(dear_scenarios, scenario);
 }
 
 }  // namespace lockstep::gate

@@ -17,7 +17,7 @@ using properties::PropertyId;
 
 bool checks_all_tokens(const scenario::Scenario& scenario, std::uint64_t seed) {
     const bool is_drawn =
-        std::ranges::count(scenario.draws, "resource.fencing", &scenario::Choice::key) > 0;
+        std::ranges::contains(scenario.draws, "resource.fencing", &scenario::Choice::key);
     return (is_drawn ? harness::resolve(scenario, seed).fencing : scenario.resource.fencing) ==
            scenario::Fencing::Fenced;
 }
@@ -29,7 +29,7 @@ bool broke_an_assumption(const properties::Report& report) {
 void count_sound_run(RunCounts& counts, const harness::Outcome& outcome, bool is_fenced) {
     std::set<PropertyId> shown;
     for (const properties::Report& report : outcome.reports)
-        if (std::ranges::count(harness::main_promise_ids(), report.id) > 0 &&
+        if (std::ranges::contains(harness::main_promise_ids(), report.id) &&
             harness::shows_promise(outcome, report))
             shown.insert(report.id);
     ++counts.sound;

@@ -35,5 +35,6 @@ int lockstep::cli_main(int argc, char** argv) {
          lockstep::real::verify::command::add_files_of_verify,
          lockstep::history::command::add_check}};
     return cli::run_program(
-        {lockstep::program::headings_with(leases, other_locks), cli::begin_lockstep}, argc, argv);
+        {lockstep::program::headings_with(leases, other_locks), program::begin_lockstep}, argc,
+        argv);
 }

@@ -231,8 +231,8 @@ std::optional<Cause> CauseFinder::cause_of(const Fingerprint& why) {
     if (!why.property || !at || !harness::engine_of(scenario_.service).has_fault_plan)
         return std::nullopt;
     // Later faults did not matter.
-    const auto before = std::count_if(strikes_.begin(), strikes_.end(),
-                                      [&](const Strike& strike) { return strike.at <= *at; });
+    const auto before =
+        std::ranges::count_if(strikes_, [&](const Strike& strike) { return strike.at <= *at; });
     Cause cause;
     if (before > 0 && !shows(rerun(0), {why, *at, sim::SimTime::never()})) {
         const Wanted wanted{why, *at, *at + patience};
@@ -249,7 +249,7 @@ std::string CauseFinder::suspect(const Fingerprint& why) const {
 
 void add_causes(std::vector<Fingerprint>& found, const Scenario& scenario, std::uint64_t seed,
                 const harness::RunOptions& options) {
-    if (std::none_of(found.begin(), found.end(), [](const auto& why) { return why.property; }))
+    if (std::ranges::none_of(found, [](const auto& why) { return why.property.has_value(); }))
         return;
     CauseFinder finder(scenario, seed, options);
     for (Fingerprint& why : found) why.cause = finder.cause_of(why);

@@ -35,7 +35,7 @@ bool is_event_line(std::string_view line) {
 /// True for messages and notes. Only some runs keep them, so the comparison skips them.
 bool is_skipped(std::string_view line) {
     constexpr std::array<std::string_view, 3> kinds{"message", "message-taken", "note"};
-    return std::find(kinds.begin(), kinds.end(), *text_field(line, "event")) != kinds.end();
+    return std::ranges::contains(kinds, *text_field(line, "event"));
 }
 
 struct Lines {
@@ -78,8 +78,7 @@ Result<Lines> read_lines(const std::string& path) {
 
 /// Returns an error if the runs have different processes: then the file belongs to another
 /// scenario.
-std::optional<Error> refuse_strangers(const Lines& theirs, const Lines& ours,
-                                      const std::string& path) {
+Result<void> refuse_strangers(const Lines& theirs, const Lines& ours, const std::string& path) {
     const auto refuse = [&](std::string_view why, const std::string& name) {
         return Error{
             fmt::format("these events are from another scenario: {} {}; to write events of this "
@@ -91,7 +90,7 @@ std::optional<Error> refuse_strangers(const Lines& theirs, const Lines& ours,
         if (!ours.processes.contains(name)) return refuse("is only in the events", name);
     for (const auto& name : ours.processes)
         if (!theirs.processes.contains(name)) return refuse("is not in the events", name);
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
@@ -110,7 +109,7 @@ Result<std::optional<EventDifference>> compare_events(const harness::Outcome& ou
                                  ours.processes.emplace(*process);
                              ours.events.emplace_back(line);
                          });
-    if (auto error = refuse_strangers(theirs, ours, path)) return *std::move(error);
+    if (const auto checked = refuse_strangers(theirs, ours, path); !checked) return checked.error();
     const std::size_t both = std::min(ours.events.size(), theirs.events.size());
     std::size_t i = 0;
     while (i < both && ours.events[i] == theirs.events[i]) ++i;

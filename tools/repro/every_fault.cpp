@@ -60,7 +60,7 @@ void decide_no_earlier(Explanation& told, const Chronicle& log, ExplainedStep* l
 void insert_step(Explanation& told, ExplainedStep step) {
     const auto later = [&](std::size_t position) { return position > step.position; };
     // The last step stays last, in the story and in the chain.
-    if (!told.chain.empty() && std::ranges::count(told.chain, step.position) == 0)
+    if (!told.chain.empty() && !std::ranges::contains(told.chain, step.position))
         told.chain.insert(std::find_if(told.chain.begin(), told.chain.end() - 1, later),
                           step.position);
     const auto place = std::find_if(told.story.begin(), told.story.end() - 1,
@@ -182,7 +182,7 @@ Explanation explain_with_faults(const scenario::Scenario& scenario, const harnes
     if (const auto needed = needed_faults(scenario, outcome, violation, stop))
         (void)tell_faults(
             told, Chronicle(outcome), settings,
-            [&](std::size_t position) { return std::ranges::count(*needed, position) > 0; }, true);
+            [&](std::size_t position) { return std::ranges::contains(*needed, position); }, true);
     return told;
 }
 

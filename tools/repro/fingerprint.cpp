@@ -23,7 +23,7 @@ bool covers_kind(const Fingerprint& named, const std::string& found) {
 
 bool is_kind(std::string_view text) {
     return !text.empty() && !text.starts_with('-') && !text.ends_with('-') &&
-           text.find("--") == text.npos &&
+           !text.contains("--") &&
            text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == text.npos;
 }
 

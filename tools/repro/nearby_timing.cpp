@@ -93,7 +93,7 @@ std::optional<scenario::Scenario> nearby_timing(const scenario::Scenario& scenar
     Prng draws(hash_words(number, hash_name("nearby timing")));
     scenario::Scenario nearby = scenario;
     if (!shift_moves(nearby, draws)) shift_times(nearby, draws);
-    if (nearby == scenario || scenario::check(nearby)) return std::nullopt;
+    if (nearby == scenario || !scenario::check(nearby)) return std::nullopt;
     return nearby;
 }
 

@@ -69,7 +69,7 @@ std::string blame_settings(const scenario::Resolved& settings, PropertyId id) {
     // The user can mend a failure of their own worker, even if the lock is one of our models.
     const bool is_workers = !settings.workload.worker.empty() &&
                             (traits.topic == Topic::Resource || traits.topic == Topic::LateAct ||
-                             traits.topic == Topic::Objection);
+                             traits.topic == Topic::OwnReport);
     if (!is_model || is_workers) return "";
     return fmt::format("it shows how the model {} behaves with these settings", settings.service);
 }
@@ -85,7 +85,7 @@ std::string why_it_never_passes(const Repro& repro, const harness::Outcome& outc
     // then loses an update.
     const auto shows_bug = [&](const properties::Report& report) {
         return report.verdict == properties::Verdict::Violated &&
-               std::ranges::count(settings.expected_violations, code_of(report.id)) == 0 &&
+               !std::ranges::contains(settings.expected_violations, code_of(report.id)) &&
                blame_settings(settings, report.id).empty();
     };
     if (std::ranges::any_of(outcome.reports, shows_bug)) return "";

@@ -45,7 +45,7 @@ OriginalTrial try_original(const Repro& repro, const std::vector<std::string>& s
     const auto before = harness::load_scenario(original.scenario, original.sets);
     if (!before) return not_tried(harness::error_text(before.error()));
     std::vector<std::string> all = original.sets;
-    all.insert(all.end(), sets.begin(), sets.end());
+    all.append_range(sets);
     const auto after = harness::load_scenario(original.scenario, all);
     if (!after) return not_tried(harness::error_text(after.error()));
 

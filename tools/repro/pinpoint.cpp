@@ -121,7 +121,7 @@ public:
             harness::explore(explore_plan, run_seed, on_outcome, on_progress);
         done_ += exploration.done;
         std::erase_if(counted, [](const FailureChance& chance) { return chance.runs == 0; });
-        chances.insert(chances.end(), counted.begin(), counted.end());
+        chances.append_range(counted);
         std::sort(chances.begin(), chances.end(),
                   [](const auto& a, const auto& b) { return a.from < b.from; });
         return !exploration.interrupted;

@@ -49,9 +49,8 @@ std::uint64_t of_hex(std::string_view text) {
     return n;
 }
 
-std::optional<Error> refuse_newer(const std::string& version, const std::string& path, int line) {
-    if (scenario::version_numbers(version) <= scenario::version_numbers(own_version()))
-        return std::nullopt;
+Result<void> refuse_newer(const std::string& version, const std::string& path, int line) {
+    if (scenario::version_numbers(version) <= scenario::version_numbers(own_version())) return {};
     return Error{fmt::format("repro.version: version {} wrote this file, but this program has the "
                              "older version {}; replay the file with the newer program",
                              version, own_version()),
@@ -60,13 +59,13 @@ std::optional<Error> refuse_newer(const std::string& version, const std::string&
 
 /// Returns an error if a newer version wrote the file. This version may be unable to read such a
 /// file as a scenario, so this function reads only `repro.version`.
-std::optional<Error> newer_that_cannot_be_read(const std::string& path) {
+Result<void> refuse_unreadable_newer(const std::string& path) {
     const auto settings = scenario::load_settings(path);
-    if (!settings) return std::nullopt;
+    if (!settings) return {};
     for (const auto& setting : settings.value())
         if (setting.field.key == "repro.version")
             return refuse_newer(setting.field.value, path, setting.line);
-    return std::nullopt;
+    return {};
 }
 
 /// Returns the first setting that the seed decides before the run begins. Returns std::nullopt if
@@ -94,7 +93,7 @@ std::optional<std::string> drawn_value(const Scenario& s) {
 }
 
 std::string path_to(const std::string& name) {
-    return name.ends_with(".toml") || name.find('/') != name.npos ? name : "./" + name;
+    return name.ends_with(".toml") || name.contains('/') ? name : "./" + name;
 }
 
 /// Returns the labels of the planned faults that never started. The outcome must have a log.
@@ -141,9 +140,9 @@ bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checks
 /// partition with several plan entries is counted only once, so such a plan always gives false.
 bool all_started(const harness::Outcome& outcome, const sim::FaultPlan& plan) {
     return sim::count_whole_faults(plan) == plan.size() &&
-           std::all_of(
-               outcome.faults.begin(), outcome.faults.end(),
-               [](const harness::FaultCount& count) { return count.started == count.planned; });
+           std::ranges::all_of(outcome.faults, [](const harness::FaultCount& count) {
+               return count.started == count.planned;
+           });
 }
 
 }  // namespace
@@ -161,7 +160,7 @@ std::string original_command(const OriginalRun& run, const std::string& verb,
     std::string command = fmt::format("{} {} {}", text::program_word(harness::program_name()), verb,
                                       text::shell_path(run.scenario));
     std::vector<std::string> all = run.sets;
-    all.insert(all.end(), sets.begin(), sets.end());
+    all.append_range(sets);
     command += harness::set_options(all);
     return text::printable(command);
 }
@@ -219,12 +218,12 @@ Result<Repro> load_repro(const std::string& name) {
     auto loaded = harness::load_scenario(path, {});
     if (!loaded) {
         if (path != name &&
-            std::ranges::count(harness::embedded_files(), name, &harness::CatalogueFile::name) > 0)
+            std::ranges::contains(harness::embedded_files(), name, &harness::CatalogueFile::name))
             return Error{fmt::format("{0} is a built-in scenario, and no repro. To run one of its "
                                      "seeds, type: {1} run {0} --seed N",
                                      name, harness::program_name()),
                          {}};
-        if (auto newer = newer_that_cannot_be_read(path)) return *std::move(newer);
+        if (const auto done = refuse_unreadable_newer(path); !done) return done.error();
         return loaded.error();
     }
     Repro repro;
@@ -235,7 +234,7 @@ Result<Repro> load_repro(const std::string& name) {
             "seed, type `lockstep shrink SCENARIO --seed N`",
             path};
     const scenario::ReproNote& note = *repro.scenario.repro;
-    if (auto newer = refuse_newer(note.version, path, 0)) return *std::move(newer);
+    if (const auto checked = refuse_newer(note.version, path, 0); !checked) return checked.error();
     const auto fingerprint = parse_fingerprint(note.fingerprint);
     if (!fingerprint)
         return Error{
@@ -279,8 +278,8 @@ Result<Repro> load_repro(const std::string& path, const std::vector<std::string>
 
 std::string replay_doubt(const Repro& repro, const std::function<bool()>& stop) {
     const auto check_program = [](const Scenario& scenario) {
-        const auto objection = harness::check_service(scenario);
-        return objection ? objection : harness::check_names(scenario);
+        auto checked = harness::check_service(scenario);
+        return checked ? harness::check_names(scenario) : checked;
     };
     const auto read =
         scenario::parse_scenario(to_toml(repro), "", {harness::default_service(), check_program});
@@ -319,8 +318,7 @@ std::optional<std::string> drawn_in_another_epoch(const Repro& repro) {
 bool is_intended(const Repro& repro) {
     if (!repro.fingerprint.property) return false;
     const auto expected = harness::resolve(repro.scenario, repro.seed).expected_violations;
-    return std::find(expected.begin(), expected.end(),
-                     properties::code_of(*repro.fingerprint.property)) != expected.end();
+    return std::ranges::contains(expected, properties::code_of(*repro.fingerprint.property));
 }
 
 harness::Status status_of(Replay::Result result) {
@@ -342,7 +340,7 @@ std::vector<Fingerprint> failures_in_replay(const Repro& repro, const harness::O
     if (outcome.end != harness::End::Crashed && outcome.end != harness::End::Stuck) return all;
     const auto intended = harness::resolve(repro.scenario, repro.seed).expected_violations;
     std::erase_if(all, [&](const Fingerprint& why) {
-        return why.property && std::ranges::count(intended, properties::code_of(*why.property)) > 0;
+        return why.property && std::ranges::contains(intended, properties::code_of(*why.property));
     });
     return all;
 }
@@ -395,9 +393,9 @@ Replay replay(const Repro& repro, const harness::RunOptions& options) {
             replay.result = Replay::Result::FailsAgain;
             return replay;
         }
-        const bool as_intended = found.property && found.property != repro.fingerprint.property &&
-                                 std::find(intended.begin(), intended.end(),
-                                           properties::code_of(*found.property)) != intended.end();
+        const bool as_intended =
+            found.property && found.property != repro.fingerprint.property &&
+            std::ranges::contains(intended, properties::code_of(*found.property));
         if (!as_intended) replay.found.push_back(found);
     }
     if (!replay.found.empty()) {

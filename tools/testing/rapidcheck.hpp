@@ -210,8 +210,7 @@ inline rc::Gen<Changes> troubles(std::chrono::milliseconds latest = std::chrono:
     auto list = rc::gen::resize(16, rc::gen::container<std::vector<detail::Words>>(std::move(one)));
     return rc::gen::map(std::move(list), [](const std::vector<detail::Words>& drawn) {
         Changes all;
-        for (const detail::Words& row : drawn)
-            all.faults.insert(all.faults.end(), row.begin(), row.end());
+        for (const detail::Words& row : drawn) all.faults.append_range(row);
         return all;
     });
 }

@@ -96,7 +96,7 @@ std::vector<const SettingResult*> range_rows(const SettingResult* recommended,
                 return std::pair{std::abs((value(one) - step).ns), chooser.cost(one)};
             }));
     std::erase_if(rows, [&](const SettingResult* row) {
-        return !is_now(*row, sweep) && std::ranges::count(shown, row) == 0;
+        return !is_now(*row, sweep) && !std::ranges::contains(shown, row);
     });
     return rows;
 }
@@ -252,7 +252,7 @@ std::string monthly_losses_text(const Figures& figures) {
 }
 
 std::string setting_label(const lease::Setting& setting, const Sweep& sweep) {
-    if (std::ranges::count(sweep.axes, "lock-delay") == 0) return setting_text(setting);
+    if (!std::ranges::contains(sweep.axes, "lock-delay")) return setting_text(setting);
     return fmt::format("{}, delay {} s", setting_text(setting), length_text(setting.lock_delay));
 }
 
@@ -355,7 +355,7 @@ std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {
         std::erase_if(shown, [&sweep](const SettingResult* row) {
             constexpr std::array usual{seconds(10), seconds(15), seconds(30), seconds(60),
                                        seconds(300)};
-            return !is_now(*row, sweep) && std::ranges::count(usual, row->setting.lease) == 0;
+            return !is_now(*row, sweep) && !std::ranges::contains(usual, row->setting.lease);
         });
     const auto remark = [&sweep](const SettingResult& row) {
         std::string why = fits_inputs(row.setting, sweep) ? "" : misfit_text(row.setting, sweep);

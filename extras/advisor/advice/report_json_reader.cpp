@@ -207,9 +207,7 @@ Sweep parsed(Json json, std::string& command) {
     sweep.deploys_a_month = amount(json.at("deploys_a_month"));
     sweep.crashes_by_default = json.at("crashes_by_default").get<bool>();
     sweep.deploys_by_default = json.at("deploys_by_default").get<bool>();
-    const auto lacks = [&command](const char* option) {
-        return command.find(option) == std::string::npos;
-    };
+    const auto lacks = [&command](const char* option) { return !command.contains(option); };
     sweep.room_is_given =
         !lacks(" --deadline lease-") || (!lacks(" --deadline ") && sweep.axes.empty());
     sweep.searched = json.at("searched").get<bool>();
@@ -249,7 +247,8 @@ Result<Sweep> read_sweep(const std::string& name, std::string_view json, std::st
                                  harness::program_name(), text::printable(why)),
                      name, 0, 0};
     };
-    if (const auto error = input::check_json_nesting(json)) return refused(error->message);
+    if (const auto checked = input::check_json_nesting(json); !checked)
+        return refused(checked.error().message);
     try {
         return parsed(Json::parse(json), command);
     } catch (const Json::exception& e) {

@@ -142,13 +142,13 @@ private:
     }
 
     bool is_plotted(const lease::Setting& setting) const {
-        return std::ranges::count(plotted_, setting.lease) > 0 &&
+        return std::ranges::contains(plotted_, setting.lease) &&
                (!renews_freely_ ||
                 setting.renew_every == renewal_for(setting.lease, Duration::max()));
     }
 
     void keep(const lease::Setting& setting) {
-        if (std::ranges::count(found_, setting) == 0) found_.push_back(setting);
+        if (!std::ranges::contains(found_, setting)) found_.push_back(setting);
     }
 
     /// Today's setting has to give way to one that is better in every figure, even if that saves
@@ -314,7 +314,7 @@ private:
             }
             if (chain.empty()) continue;
             judge_chain(chain, tier);
-            tier.all.insert(tier.all.end(), chain.begin(), chain.end());
+            tier.all.append_range(chain);
         }
         return tier;
     }

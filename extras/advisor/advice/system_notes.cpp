@@ -115,9 +115,7 @@ bool is_outdated(const Sweep& sweep) {
 
 /// Old reports name their system only in their command.
 bool names_other_system(std::string_view command) {
-    const auto has = [command](std::string_view option) {
-        return command.find(option) != command.npos;
-    };
+    const auto has = [command](std::string_view option) { return command.contains(option); };
     return has(" --emit ") || (has(" --preset ") && !has(" --preset embedded"));
 }
 

@@ -9,6 +9,8 @@
 /// The advice of `lease`, and the commands that prepare its input.
 namespace lockstep::advisor::command {
 
+using harness::ExitCode;
+
 /// Call this after add_lease().
 void add_advice(cli::CommandLine& line);
 void add_data(cli::CommandLine& line);

@@ -290,9 +290,7 @@ void show_bytes(text::StatusLine& line, std::uint64_t read, std::uint64_t size) 
 }  // namespace
 
 bool any_reader_uses(std::string_view formats, std::string_view option) {
-    const auto has = [formats](std::string_view name) {
-        return formats.find(name) != std::string_view::npos;
-    };
+    const auto has = [formats](std::string_view name) { return formats.contains(name); };
     if (has("csv") || has("numbers")) return true;
     if (option == "--column") return has("prometheus");
     if (option == "--unit") return has("pattern") || has("prometheus-range") || has("hdr");

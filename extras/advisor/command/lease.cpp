@@ -133,7 +133,7 @@ std::vector<std::string> files_read(const lease::command::LeaseArguments& argume
     for (const Source* source :
          {&world.pauses, &world.round_trip, &world.disk, &world.outages, &world.partitions,
           &world.failovers, &world.crashes, &world.deploys})
-        files.insert(files.end(), source->series.files.begin(), source->series.files.end());
+        files.append_range(source->series.files);
     return files;
 }
 
@@ -148,7 +148,7 @@ std::vector<advisor::AnswerLine> shard_lines(const Sweep& sweep, const Conclusio
              sweep.results.size() + sweep.marked.size() + (sweep.now ? 1 : 0), sweep.total)},
         {Kind::Verbatim, fmt::format("  {} lease --from PART.json...", harness::program_name())}};
     for (const auto& more : {basis_lines(sweep, conclusions, false), doubt_lines(sweep, {})})
-        lines.insert(lines.end(), more.begin(), more.end());
+        lines.append_range(more);
     return lines;
 }
 
@@ -162,7 +162,7 @@ std::string report_text(const Sweep& sweep, const Conclusions& conclusions,
     const bool whole_text = how.verbose && !settings.text.empty();
     if (!whole_text && !settings.brief.empty()) {
         lines.push_back({AnswerLine::Kind::Verbatim, "", {}, false, AnswerLine::Rank::Spacing});
-        lines.insert(lines.end(), settings.brief.begin(), settings.brief.end());
+        lines.append_range(settings.brief);
     }
     if (!how.verbose)
         return screen_text(lines, how, screen_rows - std::min(rows_taken, screen_rows / 2));
@@ -209,7 +209,7 @@ void complete_account(Sweep& sweep, const lease::command::LeaseArguments& argume
 }
 
 /// Computes the answers to the user's questions from the sweep.
-std::optional<Error> answer(Sweep& sweep, Asked& asked) {
+Result<void> answer(Sweep& sweep, Asked& asked) {
     Conclusions& conclusions = asked.conclusions;
     if (conclusions.observed && !sweep.now)
         return Error{
@@ -229,7 +229,7 @@ std::optional<Error> answer(Sweep& sweep, Asked& asked) {
         conclusions.answer.chosen.reset();
         conclusions.answer.keep_now = false;
     }
-    return std::nullopt;
+    return {};
 }
 
 ExitCode advise(const lease::command::LeaseArguments& arguments) {
@@ -247,9 +247,10 @@ ExitCode advise(const lease::command::LeaseArguments& arguments) {
                 {"--observed: add --now with the setting under which you counted these expiries",
                  "", 0, 0});
     }
-    if (const auto error =
-            lease::command::check_lease_files(arguments, files_read(arguments, plan)))
-        return cli::bad_input(*error);
+    if (const auto status =
+            lease::command::check_lease_files(arguments, files_read(arguments, plan));
+        !status)
+        return cli::bad_input(status.error());
     bool interrupted = false;
     auto made = swept(arguments, plan, conclusions, interrupted);
     if (!made) return cli::bad_input(made.error());
@@ -262,7 +263,8 @@ ExitCode advise(const lease::command::LeaseArguments& arguments) {
     const bool part = sweep.shards > 1;
     LeaseSettings settings{"", true};
     if (!part) {
-        if (const auto error = answer(sweep, asked)) return cli::bad_input(*error);
+        if (const auto status = answer(sweep, asked); !status)
+            return cli::bad_input(status.error());
         conclusions.levers = levers_for(arguments, arguments.from.empty() ? &plan.world : nullptr,
                                         sweep, conclusions);
         settings.brief = plain_settings(sweep, conclusions);

@@ -32,7 +32,7 @@ struct Said {
 };
 
 /// Adds one word of the command line to `said`.
-std::optional<Error> parse_said(const std::string& option, std::string text, Said& said) {
+Result<void> parse_said(const std::string& option, std::string text, Said& said) {
     // A pattern may contain any word, so it comes last.
     constexpr std::string_view pattern = " pattern ";
     if (const auto at = text.find(pattern); at < text.size() && ::access(text.c_str(), F_OK) != 0) {
@@ -92,7 +92,7 @@ std::optional<Error> parse_said(const std::string& option, std::string text, Sai
     else
         std::ranges::move(words_in(text, ","), std::back_inserter(said.files));
     if (said.files.empty()) return Error{option + ": expected the name of a file", "", 0, 0};
-    return std::nullopt;
+    return {};
 }
 
 bool means_none(const std::string& word) {
@@ -104,7 +104,7 @@ bool is_assumption(const std::string& word) {
 }
 
 bool has_several_file_inputs(const lease::command::LeaseArguments& arguments) {
-    const auto names_files = [&](std::string LeaseArguments::* input) {
+    const auto names_files = [&](std::string lease::command::LeaseArguments::* input) {
         return !std::ranges::all_of(words_of_list(arguments.*input), is_assumption);
     };
     const auto inputs = {
@@ -124,8 +124,7 @@ std::string list_text(const std::vector<std::string>& words) {
 
 /// Adds to the error how to give the column and the unit of a table.
 Error with_advice(Error error, const std::string& option) {
-    if (error.message.find("--unit") != std::string::npos ||
-        error.message.find("--column") != std::string::npos)
+    if (error.message.contains("--unit") || error.message.contains("--column"))
         error.message +=
             fmt::format("; for this file alone, write {} {}", option,
                         text::shell_word(text::printable(error.file) + " column NAME unit ms"));
@@ -141,13 +140,13 @@ LeaseSource sources_in(std::vector<logs::Series> all, logs::Measure measure) {
     all.erase(wanted);
     for (logs::Series& other : all) {
         for (const std::string& file : other.files)
-            if (std::ranges::count(series.files, file) == 0)
+            if (!std::ranges::contains(series.files, file))
                 series.notes.push_back(fmt::format("{} is not used: it contains '{}', not '{}'",
                                                    file, logs::to_string(other.measure),
                                                    logs::to_string(measure)));
         if (other.measure != logs::Measure::LeadershipLost && other.format != "ping" &&
             other.format != "prometheus" && other.format != "lockstep-probe" &&
-            std::ranges::count(series.files, other.files.front()) > 0)
+            std::ranges::contains(series.files, other.files.front()))
             series.notes.push_back(
                 fmt::format("the log also has values of '{}', which are not used here",
                             logs::to_string(other.measure)));
@@ -206,7 +205,7 @@ Result<LeaseSource> logged_source(const std::string& option, const std::vector<s
     said.options.cumulative = arguments.cumulative;
     said.options.may_not_apply = said.options.unit_is_shared;
     for (const std::string& word : words)
-        if (const auto error = parse_said(option, word, said)) return *error;
+        if (const auto done = parse_said(option, word, said); !done) return done.error();
     const Duration observed = said.observed;
     auto read = read_files(option, said, measure);
     if (!read) return read;
@@ -261,7 +260,7 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
                 option +
                 ": lengths apply to every request, so they do not add up; give either "
                 "files, or one range such as 1ms..5ms");
-        if (words.size() > 1 && word.find('/') == std::string::npos)
+        if (words.size() > 1 && !word.contains('/'))
             return cli::error_of(fmt::format(
                 "{}: found '{}'; expected a file, or one rate in quotes: '2/month x 5s..90s'",
                 option, text::printable(word)));
@@ -283,7 +282,7 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     return made;
 }
 
-std::optional<Error> add_unanswered(Conditions& world, Source unanswered) {
+Result<void> add_unanswered(Conditions& world, Source unanswered) {
     std::string what = "unanswered pings";
     Source slow;
     world.slowest_answer = longest_of(world.round_trip);
@@ -297,7 +296,7 @@ std::optional<Error> add_unanswered(Conditions& world, Source unanswered) {
         slow.series.observed = std::max(slow.series.observed, unanswered.series.observed);
         unanswered.series = std::move(slow.series);
     }
-    if (!unanswered.from_series()) return std::nullopt;
+    if (!unanswered.from_series()) return {};
     auto& notes = world.round_trip.series.notes;
     const Duration longest = longest_of(unanswered);
     const auto is_as_long = [longest](const Source* part) {
@@ -309,13 +308,13 @@ std::optional<Error> add_unanswered(Conditions& world, Source unanswered) {
         if (std::ranges::none_of(parts_of(*source), is_as_long)) continue;
         notes.push_back(fmt::format("the {1} are not added, because --{0} has {0} at least as long",
                                     name, what));
-        return std::nullopt;
+        return {};
     }
     for (const auto& [source, name] : places) {
         if (source->happens()) continue;
         notes.push_back(fmt::format("the {} count as {}", what, name));
         *source = std::move(unanswered);
-        return std::nullopt;
+        return {};
     }
     return Error{
         fmt::format(

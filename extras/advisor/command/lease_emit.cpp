@@ -58,7 +58,7 @@ std::vector<AnswerLine> brief_settings(const std::string& system, const lease::E
     }
     for (const std::string& note : emitted.notes) {
         // The settings are safe only with the first sentence of this note.
-        if (note.find("ReleaseOnCancel") != std::string::npos)
+        if (note.contains("ReleaseOnCancel"))
             lines.front().text =
                 fmt::format("Settings for {}. {}", system, note.substr(0, note.find('.') + 1));
         else
@@ -156,7 +156,7 @@ std::vector<AnswerLine> plain_settings(const Sweep& sweep, const Conclusions& co
         text = "For the settings of another client, add --emit.";
     else if (is_own)
         text = "--emit lockstep prints the options to paste. For another system, add --preset.";
-    else if (std::ranges::count(lease::emit_names(), s.system) > 0)
+    else if (std::ranges::contains(lease::emit_names(), s.system))
         text = fmt::format("--emit {} prints the settings to paste.", s.system);
     else if (s.system == lease::patroni.name)
         text = fmt::format("ttl: {}, retry_timeout: {}, loop_wait: {}", length_text(s.lease),

@@ -81,30 +81,29 @@ Result<lease::Setting> parse_now(const std::string& text, const lease::Setting& 
 }
 
 /// Refuses an assumption of which the simulation would use only one half, or nothing.
-std::optional<Error> refuse_half_used(const std::string& option, const Source& source) {
-    if (source.said.empty() || !looks_like_rate(source.said)) return std::nullopt;
+Result<void> refuse_half_used(const std::string& option, const Source& source) {
+    if (source.said.empty() || !looks_like_rate(source.said)) return {};
     const auto refused = [&](const char* why, const char* example) {
         return Error{fmt::format("{}: '{}' {}; write it like '{}'", option,
                                  text::printable(source.said), why, example),
                      "", 0, 0};
     };
-    const bool has_rate = source.said.find('/') != std::string::npos;
+    const bool has_rate = source.said.contains('/');
     if (option == "--rtt" || option == "--disk")
-        return has_rate ? std::optional(refused(
-                              "has a rate, but the lengths apply to every request", "1ms..5ms"))
-                        : std::nullopt;
+        if (!has_rate) return {};
+    return refused("has a rate, but the lengths apply to every request", "1ms..5ms");
     // The length of a failover alone gives the figure "failover adds".
     if (!has_rate && option != "--failovers")
         return refused("does not say how often this happens", "2/month x 5s..90s");
-    if (option == "--pauses" && source.per_day > 0 && source.said.find('x') == std::string::npos)
+    if (option == "--pauses" && source.per_day > 0 && !source.said.contains('x'))
         return refused("does not say how long a pause takes", "1/day x 2s..20s");
-    return std::nullopt;
+    return {};
 }
 
 /// Gives each rate of failovers that has no lengths those of a simulated cluster.
 void simulate_lengths(Source& failovers, std::uint64_t seed) {
     for (Source& part : failovers.added) simulate_lengths(part, seed);
-    if (failovers.per_day <= 0 || failovers.said.find('x') != std::string::npos) return;
+    if (failovers.per_day <= 0 || failovers.said.contains('x')) return;
     failovers.series = measure_failovers(seed, 100);
     failovers.series.observed = {std::llround(static_cast<double>(failovers.series.points.size()) /
                                               failovers.per_day * 86'400e9)};
@@ -164,8 +163,8 @@ void keep_safety_of_now(const lease::Setting& now, lease::Choices& choices) {
         choices.deadline = scaled(std::max(now.deadline, now.lease * 2 / 3), now);
 }
 
-std::optional<Error> read_settings(const lease::command::LeaseArguments& arguments,
-                                   lease::Choices& choices, SweepPlan& plan) {
+Result<void> read_settings(const lease::command::LeaseArguments& arguments, lease::Choices& choices,
+                           SweepPlan& plan) {
     auto base = base_setting(arguments);
     if (!base) return base.error();
     const auto in_this_world = [&plan](const lease::Setting& setting) {
@@ -176,7 +175,7 @@ std::optional<Error> read_settings(const lease::command::LeaseArguments& argumen
         auto now = parse_now(arguments.now, choices.base);
         if (!now) return now.error();
         plan.now = now.value();
-        plan.now_is_scaled = arguments.now.find('/') == std::string::npos;
+        plan.now_is_scaled = !arguments.now.contains('/');
         if (!plan.now_is_scaled)
             choices.rarest_renewal = lease::typeable_renewal(plan.now->renew_every);
     }
@@ -219,11 +218,11 @@ std::optional<Error> read_settings(const lease::command::LeaseArguments& argumen
     if (!arguments.without_defaults)
         for (const lease::Preset& known : lease::presets())
             if (known.is_default) plan.marked.push_back(in_this_world(known.setting));
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> add_searched(lease::Choices choices, const std::vector<lease::Want>& wants,
-                                  SweepPlan& plan) {
+Result<void> add_searched(lease::Choices choices, const std::vector<lease::Want>& wants,
+                          SweepPlan& plan) {
     const lease::Preset* emitted = lease::preset(choices.emit);
     if (emitted != nullptr && emitted->setting.system != choices.base.system) {
         choices.base =
@@ -234,25 +233,26 @@ std::optional<Error> add_searched(lease::Choices choices, const std::vector<leas
     auto settings = searched_settings(choices, plan, wants);
     if (!settings) return settings.error();
     plan.settings = std::move(settings).value();
-    if (!plan.settings.empty()) return std::nullopt;
+    if (!plan.settings.empty()) return {};
     // remove_unsafe_with_drift() explains why no lease is long enough for these renewals.
     if (const Duration renewal = choices.renew.low;
         lease::is_of_own_clients(choices.base) &&
         choices.renew.kind == lease::Choice::Kind::Fixed &&
         lease::overlaps_avoidably(lease::with_times(choices.base, renewal * 3, {}, renewal),
                                   choices.drift))
-        return std::nullopt;
+        return {};
     // The preset's own lease shows best what is wrong with the other options.
     if (!choices.base.system.empty() && !lease::is_of_own_clients(choices.base)) choices.lease = {};
     choices.points = std::max<std::size_t>(choices.points, 2);
     const auto plain = lease::settings_of(choices);
-    return plain ? std::nullopt : std::optional(plain.error());
+    if (!plain) return plain.error();
+    return {};
 }
 
 /// Adds the settings that the user listed, and those that a search would find in their place.
-std::optional<Error> add_listed(const lease::command::LeaseArguments& arguments,
-                                const lease::Choices& choices,
-                                const std::vector<lease::Want>& wants, SweepPlan& plan) {
+Result<void> add_listed(const lease::command::LeaseArguments& arguments,
+                        const lease::Choices& choices, const std::vector<lease::Want>& wants,
+                        SweepPlan& plan) {
     auto settings = lease::settings_of(choices);
     if (!settings) return settings.error();
     lease::command::LeaseArguments without_list = arguments;
@@ -261,27 +261,27 @@ std::optional<Error> add_listed(const lease::command::LeaseArguments& arguments,
     search.axes.clear();
     search.marked.clear();
     lease::Choices open;
-    if (!read_settings(without_list, open, search) && search.searched) {
+    if (read_settings(without_list, open, search) && search.searched) {
         open.points = 0;
-        if (!add_searched(open, wants, search)) plan.unlisted = std::move(search.settings);
+        if (add_searched(open, wants, search)) plan.unlisted = std::move(search.settings);
     }
     plan.settings = std::move(settings).value();
-    return std::nullopt;
+    return {};
 }
 
 bool states_crashes(const lease::command::LeaseArguments& arguments) {
     return arguments.crashes != lease::command::LeaseArguments().crashes ||
-           std::ranges::count(arguments.given, "--crashes") > 0;
+           std::ranges::contains(arguments.given, "--crashes");
 }
 
 /// Removes the settings whose chosen deadline is too late on the slow clock.
-std::optional<Error> remove_unsafe_with_drift(SweepPlan& plan) {
+Result<void> remove_unsafe_with_drift(SweepPlan& plan) {
     for (auto* settings : {&plan.settings, &plan.unlisted})
         std::erase_if(*settings, [&plan](const lease::Setting& setting) {
             return !lease::has_fixed_deadline(setting) &&
                    lease::can_overlap(setting, plan.world.drift, {});
         });
-    if (!plan.settings.empty()) return std::nullopt;
+    if (!plan.settings.empty()) return {};
     std::vector<std::string_view> causes;
     if (plan.world.drift.value > 0) causes.emplace_back("this --drift");
     if (round_trips_of(plan.world).slowest.ns > 0) causes.emplace_back("this --rtt");
@@ -294,12 +294,12 @@ std::optional<Error> remove_unsafe_with_drift(SweepPlan& plan) {
 }
 
 /// Finds out which part of the sweep to simulate. Works like --shard of `explore`.
-std::optional<Error> read_shard(const lease::command::LeaseArguments& arguments, SweepPlan& plan) {
+Result<void> read_shard(const lease::command::LeaseArguments& arguments, SweepPlan& plan) {
     const auto found = harness::find_shard(
         arguments.shard, [](const char* name) -> const char* { return std::getenv(name); });
     if (!found) return found.error();
     const auto& [shard, source] = found.value();
-    if (!shard) return std::nullopt;
+    if (!shard) return {};
     if (!source.empty())
         fmt::print(stderr, "lease: simulating part {}, from {}\n", to_string(*shard), source);
     plan.shard = shard->index - 1;
@@ -309,13 +309,13 @@ std::optional<Error> read_shard(const lease::command::LeaseArguments& arguments,
         return Error{fmt::format("part {}: there are only {} settings; use at most that many parts",
                                  to_string(*shard), all),
                      "", 0, 0};
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
 
-std::optional<Error> read_lease_sources(const lease::command::LeaseArguments& arguments,
-                                        Conditions& world) {
+Result<void> read_lease_sources(const lease::command::LeaseArguments& arguments,
+                                Conditions& world) {
     using logs::Measure;
     struct Wanted {
         const char* option;
@@ -342,18 +342,18 @@ std::optional<Error> read_lease_sources(const lease::command::LeaseArguments& ar
         if (!source) return source.error();
         wanted.source = std::move(source.value().source);
         for (const Source* part : parts_of(wanted.source))
-            if (auto error = refuse_half_used(wanted.option, *part)) return error;
+            if (auto checked = refuse_half_used(wanted.option, *part); !checked) return checked;
         if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
     }
-    if (auto error = add_unanswered(world, std::move(unanswered))) return error;
+    if (auto done = add_unanswered(world, std::move(unanswered)); !done) return done;
     simulate_lengths(world.failovers, arguments.seed);
-    return std::nullopt;
+    return {};
 }
 
 Result<SweepPlan> lease_plan(const lease::command::LeaseArguments& arguments,
                              const std::vector<lease::Want>& wants) {
     Conditions world;
-    if (const auto error = read_lease_sources(arguments, world)) return *error;
+    if (const auto done = read_lease_sources(arguments, world); !done) return done.error();
     return lease_plan(arguments, wants, std::move(world));
 }
 
@@ -377,7 +377,7 @@ Result<SweepPlan> lease_plan(const lease::command::LeaseArguments& arguments,
     if (!drift) return drift.error();
     plan.world.drift = drift.value();
     lease::Choices choices;
-    if (const auto error = read_settings(arguments, choices, plan)) return *error;
+    if (const auto done = read_settings(arguments, choices, plan); !done) return done.error();
     plan.span = default_span(plan.world);
     if (!arguments.span.empty()) {
         const auto span = lease::parse_length("--span", arguments.span);
@@ -393,20 +393,21 @@ Result<SweepPlan> lease_plan(const lease::command::LeaseArguments& arguments,
     plan.every_renewal = arguments.every_renewal;
     plan.spreads_excerpts = true;
     plan.may_shorten_span = arguments.span.empty();
-    if (const auto error = plan.searched ? add_searched(choices, wants, plan)
-                                         : add_listed(arguments, choices, wants, plan))
-        return *error;
+    if (const auto done = plan.searched ? add_searched(choices, wants, plan)
+                                        : add_listed(arguments, choices, wants, plan);
+        !done)
+        return done.error();
     plan.crashes_by_default = !states_crashes(arguments);
     plan.deploys_by_default = arguments.deploys.empty();
-    if (const auto error = remove_unsafe_with_drift(plan)) return *error;
-    if (const auto error = read_shard(arguments, plan)) return *error;
+    if (const auto done = remove_unsafe_with_drift(plan); !done) return done.error();
+    if (const auto done = read_shard(arguments, plan); !done) return done.error();
     plan.jobs = cli::jobs_of(arguments.jobs);
     return plan;
 }
 
 std::string lease_command(const lease::command::LeaseArguments& arguments) {
     static const lease::command::LeaseArguments otherwise;
-    const std::pair<const char*, std::string LeaseArguments::*> texts[] = {
+    const std::pair<const char*, std::string lease::command::LeaseArguments::*> texts[] = {
         {"--pauses", &lease::command::LeaseArguments::pauses},
         {"--rtt", &lease::command::LeaseArguments::rtt},
         {"--disk", &lease::command::LeaseArguments::disk},

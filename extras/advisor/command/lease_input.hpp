@@ -20,8 +20,7 @@ Result<SweepPlan> lease_plan(const lease::command::LeaseArguments& arguments,
                              const std::vector<lease::Want>& wants, Conditions world);
 
 /// Reads the pauses, outages and other inputs.
-std::optional<Error> read_lease_sources(const lease::command::LeaseArguments& arguments,
-                                        Conditions& world);
+Result<void> read_lease_sources(const lease::command::LeaseArguments& arguments, Conditions& world);
 
 /// Returns the command that reproduces the sweep. Contains only options that affect the result.
 std::string lease_command(const lease::command::LeaseArguments& arguments);
@@ -50,6 +49,6 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
 
 /// Adds the outages that the log of round trips shows, unless the world already has longer ones.
 /// Those of take_slow_answers() count, too.
-std::optional<Error> add_unanswered(Conditions& world, Source unanswered);
+Result<void> add_unanswered(Conditions& world, Source unanswered);
 
 }  // namespace lockstep::advisor::command

@@ -179,7 +179,7 @@ bool needs_lever(const Sweep& sweep, const Conclusions& conclusions) {
     const Answer& answer = conclusions.answer;
     if (answer.chosen || answer.keep_now || !has_trouble(sweep, conclusions.wants)) return false;
     return better_unlisted(sweep, conclusions) == nullptr &&
-           std::ranges::count(answer.judged.at(answer.nearest), Met::No, &Judged::met) > 0;
+           std::ranges::contains(answer.judged.at(answer.nearest), Met::No, &Judged::met);
 }
 
 }  // namespace

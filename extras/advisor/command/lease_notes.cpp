@@ -106,7 +106,7 @@ public:
 
 private:
     bool given(std::string_view option) const {
-        return std::ranges::count(arguments_.given, option) > 0;
+        return std::ranges::contains(arguments_.given, option);
     }
 
     void no_effect(OptionNames options, std::string_view why) {

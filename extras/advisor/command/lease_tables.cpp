@@ -66,7 +66,7 @@ Table::Cell mark_of(const Row& row) {
 
 /// Returns true if the settings differ in the lock delay.
 bool delays_differ(const Sweep& sweep) {
-    return std::ranges::find(sweep.axes, "lock-delay") != sweep.axes.end();
+    return std::ranges::contains(sweep.axes, "lock-delay");
 }
 
 std::string deciding_table(const Sweep& sweep, const std::vector<Row>& rows,

@@ -46,12 +46,12 @@ bool is_used_without_renewals(const lease::command::LeaseArguments& arguments,
         "--renew",  "--job", "--pauses",    "--crashes",           "--lease",
         "--points", "--now", "--loss-cost", "--without-allowance", "--verbose",
         "--jobs"};
-    return std::ranges::count(used, option) > 0 ||
-           std::ranges::count(arguments.given_for_reading, option) > 0;
+    return std::ranges::contains(used, option) ||
+           std::ranges::contains(arguments.given_for_reading, option);
 }
 
 /// Whoever gives these relies on a file, a target or an exit code that would not come.
-std::optional<Error> refuse_other_answers(const lease::command::LeaseArguments& arguments) {
+Result<void> refuse_other_answers(const lease::command::LeaseArguments& arguments) {
     const std::array<std::pair<const char*, bool>, 9> others{
         {{"--csv", !arguments.csv.empty()},
          {"--json", !arguments.json.empty()},
@@ -68,11 +68,11 @@ std::optional<Error> refuse_other_answers(const lease::command::LeaseArguments& 
                 fmt::format("{}: the answer for a lock that is never renewed is only a table; "
                             "leave this option out",
                             option));
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> read_jobs(const lease::command::LeaseArguments& arguments,
-                               UnrenewedQuestion& question) {
+Result<void> read_jobs(const lease::command::LeaseArguments& arguments,
+                       UnrenewedQuestion& question) {
     if (!arguments.renew.empty() && !means_never(arguments.renew))
         return cli::error_of(
             fmt::format("--job: a lock that is renewed does not depend on the length of its jobs; "
@@ -91,40 +91,40 @@ std::optional<Error> read_jobs(const lease::command::LeaseArguments& arguments,
                         text::printable(arguments.job)));
     question.jobs = {jobs.value().shortest, jobs.value().longest};
     if (has_rate) question.jobs_a_day = jobs.value().per_day;
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> read_ttls(const lease::command::LeaseArguments& arguments,
-                               UnrenewedQuestion& question) {
+Result<void> read_ttls(const lease::command::LeaseArguments& arguments,
+                       UnrenewedQuestion& question) {
     using Kind = lease::Choice::Kind;
     const auto choice = lease::parse_choice("--lease", arguments.lease);
     if (!choice) return choice.error();
     question.listed = choice.value().round_values({}, arguments.points);
     const Kind kind = choice.value().kind;
     if ((kind != Kind::Unset && kind != Kind::Fixed && kind != Kind::Range) ||
-        std::ranges::count(question.listed, Duration()) > 0)
+        std::ranges::contains(question.listed, Duration()))
         return cli::error_of(
             fmt::format("--lease: found '{}'; expected TTLs such as 15m or 10m,15m,1h",
                         text::printable(arguments.lease)));
-    if (arguments.now.empty()) return std::nullopt;
+    if (arguments.now.empty()) return {};
     question.now = text::read_length(ttl_of_now(arguments.now));
-    if (question.now && question.now->ns > 0) return std::nullopt;
+    if (question.now && question.now->ns > 0) return {};
     return cli::error_of(fmt::format("--now: found '{}'; expected only the TTL, such as 15m",
                                      text::printable(arguments.now)));
 }
 
-std::optional<Error> read_prices(const lease::command::LeaseArguments& arguments, const Sweep& read,
-                                 Prices& prices) {
+Result<void> read_prices(const lease::command::LeaseArguments& arguments, const Sweep& read,
+                         Prices& prices) {
     prices.crashes_a_month = read.crashes_a_month;
     prices.crashes_stated = arguments.crashes != lease::command::LeaseArguments().crashes;
     prices.allowance = !arguments.without_allowance;
     prices.loss_cost_stated = !arguments.loss_cost.empty();
     prices.loss_cost_s = lease::default_loss_cost_s;
-    if (!prices.loss_cost_stated) return std::nullopt;
+    if (!prices.loss_cost_stated) return {};
     const auto cost = lease::parse_length("--loss-cost", arguments.loss_cost);
     if (!cost) return cost.error();
     prices.loss_cost_s = lease::in_seconds(cost.value());
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
@@ -136,11 +136,15 @@ bool is_unrenewed(const lease::command::LeaseArguments& arguments) {
 
 ExitCode advise_unrenewed(const lease::command::LeaseArguments& arguments) {
     UnrenewedQuestion question;
-    if (const auto error = read_jobs(arguments, question)) return cli::bad_input(*error);
-    if (const auto error = refuse_other_answers(arguments)) return cli::bad_input(*error);
-    if (const auto error = read_ttls(arguments, question)) return cli::bad_input(*error);
+    if (const auto done = read_jobs(arguments, question); !done)
+        return cli::bad_input(done.error());
+    if (const auto checked = refuse_other_answers(arguments); !checked)
+        return cli::bad_input(checked.error());
+    if (const auto done = read_ttls(arguments, question); !done)
+        return cli::bad_input(done.error());
     Conditions world;
-    if (const auto error = read_lease_sources(arguments, world)) return cli::bad_input(*error);
+    if (const auto done = read_lease_sources(arguments, world); !done)
+        return cli::bad_input(done.error());
     SweepPlan plan;
     plan.world.pauses = std::move(world.pauses);
     plan.world.crashes = std::move(world.crashes);
@@ -150,8 +154,8 @@ ExitCode advise_unrenewed(const lease::command::LeaseArguments& arguments) {
     question.read = std::move(inputs).value();
     question.pauses = simulated_world(plan).pauses;
     Sweep& read = question.read;
-    if (const auto error = read_prices(arguments, read, question.prices))
-        return cli::bad_input(*error);
+    if (const auto done = read_prices(arguments, read, question.prices); !done)
+        return cli::bad_input(done.error());
     read.skip_unreadable = arguments.skip_unreadable;
     // The line with the prices has the assumed crashes.
     std::erase_if(read.inputs, [](const Input& input) {

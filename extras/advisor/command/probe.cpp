@@ -219,8 +219,8 @@ ExitCode probe(const ProbeArguments& arguments) {
     if (arguments.out.empty())
         return cli::bad_input({"--out: found nothing; expected a file, or - for stdout", "", 0, 0});
     // Do not overwrite an earlier measurement, which may have taken a day.
-    if (const auto error = cli::OutputFile("--out", arguments.out).check())
-        return cli::bad_input(*error);
+    if (const auto checked = cli::OutputFile("--out", arguments.out).check(); !checked)
+        return cli::bad_input(checked.error());
     // The lines go straight to the file, so that a measurement outlives a kill or a full disk.
     std::ofstream file;
     if (arguments.out != "-") file.open(arguments.out, std::ios::app);

@@ -22,7 +22,7 @@ struct Group {
     std::vector<Part> parts;
     std::vector<Track> tracks = {};
 
-    bool has(std::string_view format) const { return std::ranges::count(formats, format) > 0; }
+    bool has(std::string_view format) const { return std::ranges::contains(formats, format); }
 };
 
 /// A file without a measurement shows that none occurred in its time.
@@ -176,7 +176,7 @@ void place(Part part, std::uint32_t index, Duration by, bool keep_points, Summar
     found.histogram.move_longest(shift, index);
     summary.histogram.add(found.histogram);
     auto& buckets = summary.series.buckets;
-    buckets.insert(buckets.end(), found.buckets.begin(), found.buckets.end());
+    buckets.append_range(found.buckets);
 }
 
 /// Returns the position of the file in the series, and adds the file if it is new.
@@ -231,7 +231,7 @@ void add_account(const Group& group, const std::vector<const FileFound*>& own, S
                 "the lines are from {} processes, which count one after the other", processes));
         for (std::string& note : notes) {
             if (series.files.size() > 1) note.insert(0, file->name + ": ");
-            if (std::ranges::count(series.notes, note) == 0) series.notes.push_back(note);
+            if (!std::ranges::contains(series.notes, note)) series.notes.push_back(note);
         }
     }
 }

@@ -103,16 +103,16 @@ Result<std::vector<Summary>> read_all(const std::vector<std::string>& paths,
     std::vector<FileFound> found;
     for (FileContents& file : files)
         for (FileFound& part : file.parts) found.push_back(std::move(part));
-    if (auto error = unused_option(found, options)) return *std::move(error);
+    if (const auto done = refuse_unused_options(found, options); !done) return done.error();
     return combine(found, keep_points);
 }
 
 }  // namespace
 
-std::optional<Error> unused_option(std::vector<FileFound>& parts, const ReadOptions& options) {
+Result<void> refuse_unused_options(std::vector<FileFound>& parts, const ReadOptions& options) {
     const auto any_of_format = [&parts](std::initializer_list<const FormatEntry*> formats) {
         return std::ranges::any_of(formats, [&parts](const FormatEntry* entry) {
-            return std::ranges::count(parts, entry->note.name, &FileFound::format) > 0;
+            return std::ranges::contains(parts, entry->note.name, &FileFound::format);
         });
     };
     std::string why;
@@ -123,11 +123,11 @@ std::optional<Error> unused_option(std::vector<FileFound>& parts, const ReadOpti
     else if (!options.cumulative.empty() &&
              !any_of_format({&csv_format, &numbers_format, &prometheus_range_format}))
         why = "--cumulative applies only to tables and range queries";
-    if (why.empty() || parts.empty()) return std::nullopt;
+    if (why.empty() || parts.empty()) return {};
     if (!options.may_not_apply)
         return Error{why + "; correct it, or leave it out", parts.front().name, 0, 0};
     parts.front().sink.note(why);
-    return std::nullopt;
+    return {};
 }
 
 std::span<const FormatEntry* const> all_formats() {

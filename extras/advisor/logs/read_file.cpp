@@ -116,7 +116,7 @@ public:
         : options_(options), keep_points_(keep_points), stray_(options.pattern) {}
 
     Result<FileContents> read(input::LineSource& source, std::uint64_t size) {
-        if (auto error = choose_readers(source.beginning())) return *std::move(error);
+        if (const auto done = choose_readers(source.beginning()); !done) return done.error();
         if (whole_ && &whole_->entry() == &prometheus_range_format &&
             size > input::limits::document)
             return error_in_line(answer_too_large);
@@ -132,7 +132,7 @@ public:
                 if (const auto& error = log_->refused()) return with_encoding(*error, source);
             if (!log_ && whole_)
                 if (const auto& error = whole_->refused())
-                    return misencoded(source).value_or(with_encoding(*error, source));
+                    return check_encoding(source).error_or(with_encoding(*error, source));
             if (is_only_a_bad_table(line.number)) break;
             if (line.number % 16'384 == 0 && options_.progress)
                 options_.progress(source.bytes(), size);
@@ -145,7 +145,7 @@ public:
     }
 
 private:
-    std::optional<Error> choose_readers(std::string_view beginning) {
+    Result<void> choose_readers(std::string_view beginning) {
         glance_ = glance_at(beginning);
         if (is_binary(beginning))
             return error_in_line(
@@ -166,7 +166,7 @@ private:
             if ((chosen == nullptr || is_program_log(*chosen)) &&
                 (!options_.may_not_apply || matches_any_line(*pattern_, beginning))) {
                 log_.emplace(chosen, options_, &*pattern_, keep_points_);
-                return std::nullopt;
+                return {};
             }
         }
         const FormatEntry* entry = chosen != nullptr ? chosen : glance_.recognised;
@@ -175,7 +175,7 @@ private:
             whole_.emplace(*entry, options_, keep_points_);
             raw_ = entry->may_be != nullptr &&
                    (entry->may_be(beginning) || !entry->may_be(input::unwrapped(beginning)));
-            return std::nullopt;
+            return {};
         }
         log_.emplace(chosen, options_, pattern_ ? &*pattern_ : nullptr, keep_points_);
         if (chosen == nullptr &&
@@ -184,7 +184,7 @@ private:
             if (!raw_ && !try_table(input::unwrapped(beginning)) && entry == nullptr)
                 beginning_ = beginning;
         }
-        return std::nullopt;
+        return {};
     }
 
     /// True if the table is refused, and many more lines have shown no log either.
@@ -204,7 +204,7 @@ private:
 
     bool is_table(std::vector<FileFound>& table, std::vector<FileFound>& log) const {
         if (log.empty()) return true;
-        if (std::ranges::count(log, pattern_format.note.name, &FileFound::format) > 0) return false;
+        if (std::ranges::contains(log, pattern_format.note.name, &FileFound::format)) return false;
         const FileFound& rows = table.front();
         const bool read = !rows.sink.refused() && values_in(table) > 0;
         if (log.front().format == election_format.note.name)
@@ -220,12 +220,12 @@ private:
 
     /// Any field of a table may matter, and JSON is read as a whole. So neither may have stray
     /// bytes.
-    std::optional<Error> misencoded(const input::LineSource& source) const {
-        if (!whole_ || stray_.first() == 0) return std::nullopt;
+    Result<void> check_encoding(const input::LineSource& source) const {
+        if (!whole_ || stray_.first() == 0) return {};
         const FormatEntry* const entry = &whole_->entry();
         if (entry == &prometheus_range_format)
             return error_in_line(source.not_utf8(), stray_.first());
-        if (entry != &csv_format && entry != &numbers_format) return std::nullopt;
+        if (entry != &csv_format && entry != &numbers_format) return {};
         return error_in_line(
             "a table must be in UTF-8, which Excel calls \"CSV UTF-8\"; " + source.not_utf8(),
             stray_.first());
@@ -244,14 +244,14 @@ private:
     Result<FileContents> contents(const input::LineSource& source) {
         FileContents file;
         if (whole_) file.parts.push_back(whole_->finish());
-        const std::optional<Error> wrong_encoding = misencoded(source);
-        if (!log_ && wrong_encoding) return *wrong_encoding;
+        const auto encoding = check_encoding(source);
+        if (!log_ && !encoding) return encoding.error();
         if (log_) {
             auto parts = log_->finish();
             if (!whole_ || !is_table(file.parts, parts)) {
                 file.parts = std::move(parts);
-            } else if (wrong_encoding) {
-                return FileContents{"", {}, wrong_encoding};
+            } else if (!encoding) {
+                return FileContents{"", {}, encoding.error()};
             } else if (const auto& error = file.parts.front().sink.refused()) {
                 Error why = *error;
                 if (std::ranges::count_if(glance_.first_line, input::is_digit) >= 6)
@@ -316,7 +316,7 @@ private:
             return error_in_line(
                 "the table has a header, but no rows; expected rows such as 2026-03-01 12:00,90s",
                 1);
-        if (auto error = table_beyond_limits(beginning_)) return *std::move(error);
+        if (const auto done = check_table_limits(beginning_); !done) return done.error();
         return error_in_line(
             fmt::format("no known format has lines like '{}'; `lockstep data --help` lists the "
                         "formats, and {}",

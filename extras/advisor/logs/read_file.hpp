@@ -24,6 +24,6 @@ Result<FileContents> read_log_file(const std::string& name, input::LineSource& s
                                    bool keep_points);
 
 /// Returns an error if an option had no effect on any file.
-std::optional<Error> unused_option(std::vector<FileFound>& parts, const ReadOptions& options);
+Result<void> refuse_unused_options(std::vector<FileFound>& parts, const ReadOptions& options);
 
 }  // namespace lockstep::logs

@@ -90,7 +90,7 @@ std::vector<PauseList::Match> PauseList::matches_by_length(const PauseList& othe
     std::vector<Match> matches;
     for (const auto& [length, i] : longest_first) {
         auto match = free.lower_bound(length);
-        const auto fit = [&, i = i] {
+        const auto fit = [&] {
             return match != free.end() &&
                    fits(pauses_[i], other, other.pauses_[match->second], false);
         };

@@ -84,7 +84,7 @@ Expectation::Expectation(const Conditions& world, Duration retry_every)
         const bool is_pause = kind == Harm::Kind::Pause;
         const std::vector<Stops> more = stops_of(*source, is_pause ? answer_ : retry_every / 2);
         std::vector<Stops>& all = is_pause ? pauses_ : outages_;
-        all.insert(all.end(), more.begin(), more.end());
+        all.append_range(more);
     }
     std::ranges::stable_sort(pauses_, std::greater<>(), &Stops::longest_s);
     std::ranges::stable_sort(outages_, std::greater<>(), &Stops::longest_s);

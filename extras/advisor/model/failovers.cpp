@@ -46,8 +46,9 @@ sim::Fault fault_at(sim::FaultKind kind, const char* role, sim::SimTime start, D
 }
 
 harness::Outcome run_cluster(const scenario::Scenario& s, std::uint64_t seed) {
-    if (const auto objection = scenario::check(s))
-        throw std::runtime_error(fmt::format("{}: {}", objection->key, objection->message));
+    if (const auto checked = scenario::check(s); !checked)
+        throw std::runtime_error(
+            fmt::format("{}: {}", checked.error().key, checked.error().message));
     harness::RunOptions options;
     options.keep_log = true;
     harness::Outcome outcome = harness::run(s, seed, options);

@@ -77,7 +77,7 @@ std::string why_not_full(const lease::Setting& setting, const Conditions& condit
     if (conditions.round_trip.from_series() || conditions.disk.from_series())
         return "the whole cluster has round trips and syncs from one length to another";
     const scenario::Scenario s = whole_cluster(setting, conditions);
-    if (const auto objection = scenario::check(s)) return objection->message;
+    if (const auto checked = scenario::check(s); !checked) return checked.error().message;
     return "";
 }
 

@@ -22,7 +22,7 @@ bool is_word(std::string_view text) {
 bool parse_lengths(std::string_view option, std::string_view text, Source& source) {
     const std::size_t dots = text.find("..");
     const auto low = lease::parse_length(option, text.substr(0, dots));
-    if (!low || text.find("...") != text.npos) return false;
+    if (!low || text.contains("...")) return false;
     source.shortest = source.longest = low.value();
     if (dots == std::string_view::npos) return true;
     const auto high = lease::parse_length(option, text.substr(dots + 2));
@@ -82,7 +82,7 @@ bool looks_like_rate(std::string_view text) {
     if (rest.starts_with("/"))
         return (!is_file && is_word(rest.substr(1, rest.find(' ') - 1))) ||
                lease::seconds_of(rest.substr(1, rest.find_first_of(" x") - 1)) > 0;
-    return !is_file && lease::parse_length("", number.substr(0, number.find(".."))).ok();
+    return !is_file && lease::parse_length("", number.substr(0, number.find(".."))).has_value();
 }
 
 }  // namespace lockstep::advisor

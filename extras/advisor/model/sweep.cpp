@@ -92,9 +92,9 @@ std::string why_not(const Source& source, const char* name, bool has_rate) {
 /// Returns the settings in the order of SettingResult::position.
 std::vector<lease::Setting> all_settings(const SweepPlan& plan) {
     std::vector<lease::Setting> all = plan.settings;
-    all.insert(all.end(), plan.marked.begin(), plan.marked.end());
+    all.append_range(plan.marked);
     if (plan.now) all.push_back(*plan.now);
-    all.insert(all.end(), plan.unlisted.begin(), plan.unlisted.end());
+    all.append_range(plan.unlisted);
     return all;
 }
 

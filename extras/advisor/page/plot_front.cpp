@@ -36,7 +36,7 @@ void draw_front(lease::Drawing& out, const Sweep& sweep, std::vector<Spot> marke
     plot::Legend legend(canvas);
     legend.add(plot::Legend::Sign::Dot, "a setting");
     legend.add(plot::Legend::Sign::Line, "no setting is better in both");
-    if (std::ranges::count(marked, Role::Known, &Spot::role) > 0)
+    if (std::ranges::contains(marked, Role::Known, &Spot::role))
         legend.add(plot::Legend::Sign::Diamond, "default");
     plot::Labels labels(plot::plot_area);
     std::vector<plot::Place> line;

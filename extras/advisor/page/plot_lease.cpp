@@ -126,7 +126,7 @@ public:
                                            [at](plot::Place p) { return plot::same_place(p, at); });
             });
             if (!seen) draw_line(canvas, labels, line, "graceful");
-            drawn.insert(drawn.end(), line.begin(), line.end());
+            drawn.append_range(line);
         }
     }
     void draw_marks(plot::Canvas& canvas, plot::Labels& labels) const {

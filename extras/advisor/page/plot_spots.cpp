@@ -35,8 +35,7 @@ std::optional<Pick> pick(const Sweep& sweep, const Conclusions& conclusions) {
 std::vector<const SettingResult*> known_defaults(const Sweep& sweep) {
     std::vector<const SettingResult*> all;
     for (const SettingResult& known : sweep.marked)
-        if (std::ranges::find(sweep.results, known.setting, &SettingResult::setting) ==
-            sweep.results.end())
+        if (!std::ranges::contains(sweep.results, known.setting, &SettingResult::setting))
             all.push_back(&known);
     return all;
 }
@@ -76,7 +75,7 @@ std::vector<TableRow> table_rows(const Sweep& sweep, const Conclusions& conclusi
 
 std::string main_axis(const Sweep& sweep) {
     const auto& axes = sweep.axes;
-    if (axes.empty() || std::ranges::find(axes, "lease") != axes.end()) return "lease";
+    if (axes.empty() || std::ranges::contains(axes, "lease")) return "lease";
     return axes.front();
 }
 

@@ -9,6 +9,8 @@
 /// The command `compare`.
 namespace lockstep::compare::command {
 
+using harness::ExitCode;
+
 void add_compare(cli::CommandLine& line);
 
 struct CompareArguments {

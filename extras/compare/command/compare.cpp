@@ -30,7 +30,7 @@ namespace {
 namespace fs = std::filesystem;
 
 /// Returns an error if options contradict each other.
-std::optional<Error> contradiction(const CompareArguments& arguments) {
+Result<void> check_arguments(const CompareArguments& arguments) {
     const bool for_trouble =
         !arguments.faults.empty() || !arguments.html.empty() || !arguments.markdown.empty();
     if (!arguments.waiters.empty() && for_trouble)
@@ -38,7 +38,7 @@ std::optional<Error> contradiction(const CompareArguments& arguments) {
             "--waiters measures hand-overs only; leave out --faults, --html and --markdown", {}};
     if (arguments.waiters.empty() && !arguments.plot.empty())
         return Error{"--plot draws hand-overs; add --waiters 1,10,100", {}};
-    return std::nullopt;
+    return {};
 }
 
 /// The command that made the page, without its output files.
@@ -93,7 +93,7 @@ ExitCode compare(const CompareArguments& arguments) {
         return cli::bad_input(fits.error());
     const auto shrink_for = cli::parse_wall_time("--shrink-for", arguments.shrink_for);
     if (!shrink_for) return cli::bad_input(shrink_for.error());
-    if (const auto error = contradiction(arguments)) return cli::bad_input(*error);
+    if (const auto done = check_arguments(arguments); !done) return cli::bad_input(done.error());
     std::vector<std::string> sets = arguments.sets;
     if (!arguments.lease.empty()) {
         if (const auto span = cli::parse_span("--lease", arguments.lease); !span)
@@ -106,8 +106,8 @@ ExitCode compare(const CompareArguments& arguments) {
     cli::OutputFile json("--json", arguments.json);
     cli::OutputFile html("--html", arguments.html);
     cli::OutputFile plot("--plot", arguments.plot);
-    if (const auto error = cli::check_outputs({&markdown, &json, &html, &plot}))
-        return cli::bad_input(*error);
+    if (const auto checked = cli::check_outputs({&markdown, &json, &html, &plot}); !checked)
+        return cli::bad_input(checked.error());
     Comparison& comparison = prepared.value();
     comparison.without_config = arguments.reproduce_without_config;
 

@@ -26,7 +26,7 @@ std::string lack_of_history(properties::InHistory lack) {
             return "a history does not show when all faults were over";
         case properties::InHistory::NoServers:
             return "a history does not contain the reports of the servers";
-        case properties::InHistory::Judged:
+        case properties::InHistory::Checked:
             break;
     }
     return "the history has nothing to check";
@@ -358,7 +358,7 @@ void Checker::explain_idle(std::vector<Finding>& findings) const {
     };
     for (Finding& finding : findings) {
         finding.beyond_histories =
-            properties::traits_of(finding.id).in_history != properties::InHistory::Judged;
+            properties::traits_of(finding.id).in_history != properties::InHistory::Checked;
         if (finding.state == State::NotExercised)
             finding.not_exercised_because = reason(finding.id);
         if (finding.state != State::Held || !seen(Op::Acquire) || waits_.any_grant()) continue;

@@ -45,7 +45,7 @@ std::optional<Warning> FaultStrength::warning(const std::vector<Finding>& findin
     const bool has_lease = ttl_ > 0 || self_renewing_;
     const bool taken_over = findings[static_cast<std::size_t>(PropertyId::Lock3)].checks > 0;
     if (!has_lease || any_loss_ || taken_over ||
-        std::ranges::count(findings, State::Violated, &Finding::state) > 0)
+        std::ranges::contains(findings, State::Violated, &Finding::state))
         return std::nullopt;
     Silence longest;
     bool only_clients = true;

@@ -65,7 +65,7 @@ Result<cli::OutputFile> open_page(const CheckArguments& arguments,
                 "history to a file first",
                 input.name()));
     cli::OutputFile page("--html", arguments.html);
-    if (auto error = page.check()) return *error;
+    if (const auto checked = page.check(); !checked) return checked.error();
     return page;
 }
 
@@ -90,16 +90,17 @@ std::string command_of(const CheckArguments& arguments) {
 }
 
 /// Writes the page and closes its file. Returns the error, if there is one.
-std::optional<Error> write_page(const CheckArguments& arguments,
-                                const std::vector<input::InputFile>& inputs,
-                                const std::vector<HistoryFile>& files, const HistoryReport& report,
-                                cli::OutputFile& page) {
+Result<void> write_page(const CheckArguments& arguments,
+                        const std::vector<input::InputFile>& inputs,
+                        const std::vector<HistoryFile>& files, const HistoryReport& report,
+                        cli::OutputFile& page) {
     for (const input::InputFile& input : inputs) (void)input.rewind();
     const auto html = timeline_page(files, report, command_of(arguments));
     if (!html) return html.error();
     page.write(html.value());
     const std::string why = page.close();
-    return why.empty() ? std::nullopt : std::optional(cli::error_of(why));
+    if (!why.empty()) return cli::error_of(why);
+    return {};
 }
 
 /// Returns the unit in ns, or zero if the name is empty.
@@ -185,8 +186,8 @@ ExitCode check(const CheckArguments& arguments) {
         fmt::print("{}", arguments.json ? report_json(report) : report_text(report, paint));
     if (page) {
         const bool quiet = page.is_standard_output() || arguments.json;
-        if (const auto wrong = write_page(arguments, inputs, files, report, page))
-            return cli::bad_input(*wrong);
+        if (const auto done = write_page(arguments, inputs, files, report, page); !done)
+            return cli::bad_input(done.error());
         if (!quiet) fmt::print("  timeline  {}\n", text::printable(arguments.html));
     } else if (!arguments.json && report.any(State::Violated)) {
         fmt::print(

@@ -10,6 +10,8 @@
 /// The command `check`.
 namespace lockstep::history::command {
 
+using harness::ExitCode;
+
 void add_check(cli::CommandLine& line);
 
 struct CheckArguments {

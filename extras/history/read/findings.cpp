@@ -30,7 +30,7 @@ void Findings::doubt(PropertyId id, std::int64_t within, std::string_view otherw
     Entry& entry = all_[static_cast<std::size_t>(id)];
     if (otherwise.empty())
         entry.within = std::min(entry.within, within);
-    else if (std::ranges::find(entry.otherwise, otherwise) == entry.otherwise.end())
+    else if (!std::ranges::contains(entry.otherwise, otherwise))
         entry.otherwise.emplace_back(otherwise);
 }
 

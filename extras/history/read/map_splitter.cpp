@@ -47,7 +47,7 @@ bool MapSplitter::skips(char c) {
             return true;
         case Inside::Tag:
             if (std::exchange(previous_, c) == '#' && c == '_') discard_ = true;
-            if (std::string_view(" \t\n{[(").find(c) == std::string_view::npos) return true;
+            if (!std::string_view(" \t\n{[(").contains(c)) return true;
             inside_ = Inside::Code;
             return false;
         case Inside::Code:

@@ -79,7 +79,7 @@ bool MergedRecords::has_own_name(const Record& record) {
     std::vector<std::size_t>& files = files_of_[process];
     const std::size_t file = file_of(record.line);
     if (!files.empty() && files.back() == file) return true;
-    if (std::ranges::find(files, file) == files.end()) {
+    if (!std::ranges::contains(files, file)) {
         files.push_back(file);
         return true;
     }
@@ -97,8 +97,7 @@ Error MergedRecords::error_at(std::uint64_t line, std::string message) const {
 
 std::vector<Warning> MergedRecords::warnings() const {
     std::vector<Warning> all;
-    for (const RecordSource& file : files_)
-        all.insert(all.end(), file.warnings().begin(), file.warnings().end());
+    for (const RecordSource& file : files_) all.append_range(file.warnings());
     return all;
 }
 

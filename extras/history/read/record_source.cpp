@@ -244,7 +244,7 @@ Got RecordSource::cut_off(std::uint64_t line) {
 }
 
 void RecordSource::warn(std::string_view kind, std::uint64_t line, std::string_view text) {
-    if (std::ranges::find(warnings_, kind, &Warning::kind) != warnings_.end()) return;
+    if (std::ranges::contains(warnings_, kind, &Warning::kind)) return;
     warnings_.push_back(
         {std::string(kind), {last_time_, std::string(text), {line_of_file(number_, line)}}});
 }

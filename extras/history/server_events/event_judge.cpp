@@ -26,7 +26,7 @@ constexpr NodeId highest_member{63};
 /// The events of several files, in the order of time.
 class MergedEvents {
 public:
-    std::optional<Error> open(const std::string& path) {
+    Result<void> open(const std::string& path) {
         auto file = input::InputFile::open(path);
         if (!file) return file.error();
         EventReader& reader = readers_.emplace_back(files_.emplace_back(std::move(file).value()));
@@ -37,12 +37,12 @@ public:
         if (member > highest_member)
             return reader.error_here(fmt::format("found member {}; expected at most {}",
                                                  member.value, highest_member.value));
-        if (std::ranges::count(members_, member) > 0)
+        if (std::ranges::contains(members_, member))
             return reader.error_here(
                 fmt::format("member {} has another file, too; expected one", member.value));
         members_.push_back(member);
         unfinished_.push_back(&reader);
-        return std::nullopt;
+        return {};
     }
 
     /// The reader whose current event is next, or null at the end.
@@ -51,10 +51,11 @@ public:
             unfinished_, {}, [](const EventReader* reader) { return reader->current().at; });
         return found == unfinished_.end() ? nullptr : *found;
     }
-    std::optional<Error> advance(EventReader& reader) {
+    Result<void> advance(EventReader& reader) {
         const NodeId member = reader.current().life.member;
         if (!reader.next()) std::erase(unfinished_, &reader);
-        if (reader.current().life.member == member) return reader.error();
+        if (reader.current().life.member == member)
+            return reader.error() ? *reader.error() : Result<void>();
         return reader.error_here("found a second member; give each server a file of its own");
     }
     const std::vector<NodeId>& members() const { return members_; }
@@ -129,7 +130,7 @@ std::string EventVerdict::text() const {
 Result<EventVerdict> judge_events(const std::vector<std::string>& paths) {
     MergedEvents merged;
     for (const std::string& path : paths)
-        if (auto error = merged.open(path)) return *error;
+        if (const auto done = merged.open(path); !done) return done.error();
     if (merged.earliest() == nullptr) return Error{"found no file with events", {}};
     const ServerEvent first = merged.earliest()->current();
     properties::Ledger ledger;
@@ -145,7 +146,7 @@ Result<EventVerdict> judge_events(const std::vector<std::string>& paths) {
             return reader->error_here(std::move(why));
         groups[next.group].on(next);
         ++verdict.events;
-        if (auto error = merged.advance(*reader)) return *error;
+        if (const auto done = merged.advance(*reader); !done) return done.error();
     }
     for (GroupJudge& group : groups) group.finish();
     verdict.reports = decide(ledger);

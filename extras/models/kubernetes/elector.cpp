@@ -32,12 +32,12 @@ std::vector<world::SettingFace> election_time_settings() {
 
 ElectionTimes::ElectionTimes(const scenario::Resolved& settings, Duration lease_length)
     : lease(lease_length),
-      renew_deadline(either(services::renew_deadline.in(settings),
+      renew_deadline(either(models::renew_deadline.in(settings),
                             systems::kubernetes.renew_deadline.of(lease))),
       retry_period(
-          either(services::retry_period.in(settings), systems::kubernetes.renew_every.of(lease))),
-      request_timeout(either(services::request_timeout.in(settings),
-                             std::max(renew_deadline / 2, seconds(1)))) {}
+          either(models::retry_period.in(settings), systems::kubernetes.renew_every.of(lease))),
+      request_timeout(
+          either(models::request_timeout.in(settings), std::max(renew_deadline / 2, seconds(1)))) {}
 
 void Elector::follow(Rules rules) {
     rules_ = rules;

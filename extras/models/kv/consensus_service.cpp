@@ -13,7 +13,7 @@ ConsensusService::ConsensusService(const scenario::Resolved& settings, world::Re
     options_.raft.election_min = settings.election_min;
     options_.raft.election_max = settings.election_max;
     options_.raft.heartbeat = settings.heartbeat;
-    options_.raft.max_entries_per_append = settings.append_entries;
+    options_.raft.max_entries_per_append = settings.raft.append_entries;
     options_.raft.announce_commits = true;  // clients wait for the answers of followers
     options_.snapshot_every = settings.snapshot_every;
     reports_.on_change = [this](sim::ProcessId server, const Change& change) {

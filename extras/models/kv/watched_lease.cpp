@@ -60,8 +60,8 @@ void WatchedLease::see(const Result& result) {
     const std::size_t space = record.value.find(' ');
     holder_ = SessionId(std::stoull(record.value.substr(0, space)));
     const std::string rest = record.value.substr(space + 1);
-    const auto wrong = scenario::parse(rest.substr(0, rest.find('@')), length_);
-    LOCKSTEP_ASSERT(!wrong, "{} = {}", key_, record.value);
+    const auto parsed = scenario::parse(rest.substr(0, rest.find('@')), length_);
+    LOCKSTEP_ASSERT(parsed.has_value(), "{} = {}", key_, record.value);
 }
 
 }  // namespace lockstep::kv

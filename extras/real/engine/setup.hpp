@@ -15,9 +15,6 @@
 
 namespace lockstep::real {
 
-using real::Expiry;
-using real::Teamwork;
-
 /// What all situations of one command share.
 struct Setup {
     std::string command;

@@ -407,7 +407,7 @@ std::optional<std::vector<Party>> FaultPlayer::peers_of(const sim::Fault& fault,
         }
     }
     std::erase_if(all, [&](const Party& party) {
-        return std::ranges::count(named, party) == 0 || std::ranges::count(excluded, party) > 0;
+        return !std::ranges::contains(named, party) || std::ranges::contains(excluded, party);
     });
     return all;
 }

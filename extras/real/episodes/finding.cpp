@@ -67,9 +67,9 @@ Result<std::string> keep_privately(const std::string& text, const std::string& d
 /// Plays what the file says, and keeps the timeline of that run. Returns a doubt, or "".
 std::string replay_file(Finding& finding, const Workers& workers) {
     const std::unique_ptr<Repro> repro = finding.example->blank();
-    std::optional<Error> error = repro->read(finding.repro);
-    if (!error) error = repro->prepare(finding.repro);
-    if (error) return "The repro cannot be read: " + error->message;
+    auto read = repro->read(finding.repro);
+    if (read) read = repro->prepare(finding.repro);
+    if (!read) return "The repro cannot be read: " + read.error().message;
     const std::string stem = std::filesystem::path(finding.repro).replace_extension();
     const auto replayed = repro->play(workers, {stem});
     if (!replayed) return finding.doubt;

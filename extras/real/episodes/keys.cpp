@@ -21,8 +21,7 @@ std::string option_text(Duration span) {
 /// Where `shown` has variables in place of their values, double quotes let the user's shell restore
 /// what was typed.
 static std::string shown_word(const std::string& typed, const std::string& shown) {
-    const bool may_expand = shown.find('$') != shown.npos &&
-                            typed.find_first_of("$`'\"\\!") == typed.npos &&
+    const bool may_expand = shown.contains('$') && typed.find_first_of("$`'\"\\!") == typed.npos &&
                             text::printable(shown) == shown;
     return may_expand ? '"' + shown + '"' : text::shell_word(shown);
 }

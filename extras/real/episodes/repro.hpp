@@ -41,9 +41,9 @@ struct Repro {
     virtual std::unique_ptr<Repro> blank() const = 0;
     virtual std::string text() const = 0;
     /// This and the next one run no program. Their errors name a place in the file.
-    virtual std::optional<Error> read(const std::string& path) = 0;
+    virtual Result<void> read(const std::string& path) = 0;
     /// After read(): finds the programs, and checks that they can play the episode.
-    virtual std::optional<Error> prepare(const std::string& path) = 0;
+    virtual Result<void> prepare(const std::string& path) = 0;
 
     virtual const Setup& setup() const = 0;
     virtual Words words() const = 0;

@@ -41,7 +41,7 @@ Keys all_keys(ReproFile& file) {
     }
     Repro& repro = file.repro;
     all.push_back({"live.folder", &repro.folder});
-    all.insert(all.end(), file.others.begin(), file.others.end());
+    all.append_range(file.others);
     all.insert(all.end(), {{"repro.kind", &repro.kind},
                            {"repro.digest", &repro.digest},
                            {"repro.content", &file.content},
@@ -91,50 +91,55 @@ std::string table_text(std::vector<Field> fields, std::string_view table) {
 }
 
 /// These return what was expected instead of the value.
-scenario::Wrong take(const scenario::Setting& setting, std::string& to) {
+scenario::Parsed take(const scenario::Setting& setting, std::string& to) {
     to = setting.field.value;
-    if (setting.field.shape != Shape::Text) return "a text in quotes";
-    if (to.contains('\0')) return "a text without a null character";
-    return std::nullopt;
+    if (setting.field.shape != Shape::Text) return std::unexpected("a text in quotes");
+    if (to.contains('\0')) return std::unexpected("a text without a null character");
+    return {};
 }
-scenario::Wrong take(const scenario::Setting& setting, Duration& to) {
-    if (auto wrong = scenario::parse(setting.field.value, to)) return wrong;
-    if (to < Duration{} || to > longest_span_of_repro) return "0s to 720h";
-    return std::nullopt;
+scenario::Parsed take(const scenario::Setting& setting, Duration& to) {
+    if (auto parsed = scenario::parse(setting.field.value, to); !parsed) return parsed;
+    if (to < Duration{} || to > longest_span_of_repro) return std::unexpected("0s to 720h");
+    return {};
 }
-scenario::Wrong take(const scenario::Setting& setting, std::optional<Duration>& to) {
+scenario::Parsed take(const scenario::Setting& setting, std::optional<Duration>& to) {
     return take(setting, to.emplace());
 }
-scenario::Wrong take(const scenario::Setting& setting, std::uint64_t& to) {
-    if (setting.field.shape != Shape::Number) return "a whole number without quotes";
-    if (auto wrong = scenario::parse(setting.field.value, to)) return wrong;
-    if (std::to_string(to) != setting.field.value) return "a whole number of at most 64 bits";
-    return std::nullopt;
+scenario::Parsed take(const scenario::Setting& setting, std::uint64_t& to) {
+    if (setting.field.shape != Shape::Number)
+        return std::unexpected("a whole number without quotes");
+    if (auto parsed = scenario::parse(setting.field.value, to); !parsed) return parsed;
+    if (std::to_string(to) != setting.field.value)
+        return std::unexpected("a whole number of at most 64 bits");
+    return {};
 }
-scenario::Wrong take(const scenario::Setting& setting, bool& to) {
+scenario::Parsed take(const scenario::Setting& setting, bool& to) {
     to = setting.field.value == "true";
-    return setting.field.shape == Shape::Boolean ? std::nullopt : scenario::Wrong("true or false");
+    if (setting.field.shape != Shape::Boolean) return std::unexpected("true or false");
+    return {};
 }
-scenario::Wrong take(const scenario::Setting& setting, Words& to) {
+scenario::Parsed take(const scenario::Setting& setting, Words& to) {
     to = setting.words;
-    return setting.field.shape == Shape::List ? std::nullopt
-                                              : scenario::Wrong(R"(a list, such as ["told-late"])");
+    if (setting.field.shape != Shape::List)
+        return std::unexpected(R"(a list, such as ["told-late"])");
+    return {};
 }
 
 std::optional<std::string> read_key(const scenario::Setting& setting, ReproFile& file) {
     const std::string& key = setting.field.key;
     Words known;
-    scenario::Wrong wrong;
+    scenario::Parsed parsed;
     if (key.starts_with(programs_table)) {
         known.push_back(key);
-        wrong = take(setting, file.repro.programs.hashes[key.substr(programs_table.size())]);
+        parsed = take(setting, file.repro.programs.hashes[key.substr(programs_table.size())]);
     }
     for (const Key& one : all_keys(file)) {
         known.push_back(one.name);
         if (one.name == key)
-            wrong = std::visit([&](auto* value) { return take(setting, *value); }, one.value);
+            parsed = std::visit([&](auto* value) { return take(setting, *value); }, one.value);
     }
-    if (wrong) return fmt::format("found \"{}\"; expected {}", setting.field.value, *wrong);
+    if (!parsed)
+        return fmt::format("found \"{}\"; expected {}", setting.field.value, parsed.error());
     if (std::ranges::contains(known, key)) return std::nullopt;
     const std::string guess = scenario::did_you_mean(key, known);
     const std::string table = key.substr(0, key.find('.')) + ".";
@@ -168,7 +173,7 @@ Error error_at(const ReproFile& file, const std::string& key, const std::string&
     return {fmt::format("{}: {}", key, message), file.path, file.file.line_of(key)};
 }
 
-std::optional<Error> objection_to(const ReproFile& file) {
+Result<void> objection_to(const ReproFile& file) {
     // [repro] comes last, so it is incomplete in a file that was cut off.
     for (const char* key : {"live.format", "episode.seed", "episode.clients", "episode.length",
                             "repro.kind", "repro.digest", "repro.version"})
@@ -185,7 +190,7 @@ std::optional<Error> objection_to(const ReproFile& file) {
     for (std::size_t i = 0; i < file.faults.size(); ++i)
         if (const auto wrong = wrong_size(file.faults[i], file.length))
             return error_at(file, fmt::format("fault[{}]", i + 1), *wrong);
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
@@ -212,7 +217,7 @@ std::string ReproFile::text(std::uint64_t newest_format) {
            table_text(all, programs_table) + table_text(all, "repro.");
 }
 
-std::optional<Error> ReproFile::read(const std::string& from, std::uint64_t newest_format) {
+Result<void> ReproFile::read(const std::string& from, std::uint64_t newest_format) {
     path = from;
     auto loaded = scenario::load_fault_file(path);
     if (!loaded) return loaded.error();
@@ -223,8 +228,8 @@ std::optional<Error> ReproFile::read(const std::string& from, std::uint64_t newe
         for (std::string& word : setting.words) word = text::restore_stray_bytes(word);
     }
     for (const scenario::Setting& setting : file.others)
-        if (setting.field.key == "live.format" &&
-            (scenario::parse(setting.field.value, format) || format == 0 || format > newest_format))
+        if (setting.field.key == "live.format" && (!scenario::parse(setting.field.value, format) ||
+                                                   format == 0 || format > newest_format))
             return Error{fmt::format("live.format: found {}; this program reads formats 1 to {}. "
                                      "Replay the file with the version that wrote it",
                                      setting.field.value, newest_format),
@@ -248,7 +253,7 @@ Error ReproFile::wrong(const std::string& key, const std::string& expected,
     return error_at(*this, key, fmt::format("found \"{}\"; expected {}", found, expected));
 }
 
-std::optional<Error> unplayable_fault(
+Result<void> check_playable(
     const Repro& repro, const std::string& path, const sim::FaultPlan& faults,
     const std::function<std::string(const sim::FaultPlan&)>& why_unplayable) {
     sim::FaultPlan first;
@@ -257,7 +262,7 @@ std::optional<Error> unplayable_fault(
         if (const std::string why = why_unplayable(first); !why.empty())
             return Error{why, path, i == 0 ? repro.episode_line : repro.fault_lines.at(i - 1)};
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace lockstep::real

@@ -27,7 +27,7 @@ struct ReproFile {
 
     std::string text(std::uint64_t newest_format);
     /// Fills the members behind the keys, and checks what all repros have.
-    std::optional<Error> read(const std::string& from, std::uint64_t newest_format);
+    Result<void> read(const std::string& from, std::uint64_t newest_format);
     /// The value that `content` has for the present members. It also depends on `format`, which
     /// read() takes from the file.
     std::string content_now();
@@ -36,7 +36,7 @@ struct ReproFile {
 };
 
 /// Adds the faults one by one, to find the line of the first that `why_unplayable` objects to.
-std::optional<Error> unplayable_fault(
+Result<void> check_playable(
     const Repro& repro, const std::string& path, const sim::FaultPlan& faults,
     const std::function<std::string(const sim::FaultPlan&)>& why_unplayable);
 

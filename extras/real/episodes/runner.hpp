@@ -76,7 +76,7 @@ struct RunnerOf {
         const auto play = [&](const EpisodeFiles& files) {
             Subject tested = subject;
             tested.setup.store = workers.store();
-            return lockstep::packed(live::play_episode(tested, episode, files));
+            return lockstep::packed(play_episode(tested, episode, files));
         };
         const Workers::Answer answer = workers.call_apart(play, kept);
         Played played{{}, answer.processor, !answer.packed};

@@ -54,7 +54,7 @@ Json common_part(const Json& shard) {
 Result<Json> report_in(const std::string& path) {
     const auto text = input::read_document(path, largest_report);
     if (!text) return text.error();
-    if (input::check_json_nesting(text.value())) return no_report(path);
+    if (!input::check_json_nesting(text.value())) return no_report(path);
     return Json::parse(text.value(), nullptr, false);
 }
 

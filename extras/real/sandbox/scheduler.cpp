@@ -24,7 +24,7 @@ constexpr Answer postponed = restarts + 1;
 Answer serve_unknown(const Call& call) {
     const std::string what = "the system call " + call_name(call.number);
     const auto gap = std::ranges::find_if(
-        gaps(), [&](const Gap& one) { return std::ranges::count(one.calls, call.number) > 0; });
+        gaps(), [&](const Gap& one) { return std::ranges::contains(one.calls, call.number); });
     const bool is_listed = gap != gaps().end();
     call.kernel.record.lack(call.thread,
                             is_listed ? fmt::format("{} ({})", what, gap->what) : what);

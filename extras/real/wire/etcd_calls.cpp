@@ -37,7 +37,7 @@ std::string_view etcd_call(std::string_view path) {
 
 bool is_deeper_than(const Json& value, int depth) {
     return value.is_structured() &&
-           (depth == 0 || std::any_of(value.begin(), value.end(), [&](const Json& part) {
+           (depth == 0 || std::ranges::any_of(value, [&](const Json& part) {
                 return is_deeper_than(part, depth - 1);
             }));
 }

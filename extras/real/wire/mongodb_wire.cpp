@@ -92,7 +92,7 @@ BsonField body_of(const MongoMessage& message, const Secrets& secrets) {
                 array.parts.push_back(bson_document(document, secrets));
         }
     }
-    if (reads_whole_bson()) body.parts.insert(body.parts.end(), sequences.begin(), sequences.end());
+    if (reads_whole_bson()) body.parts.append_range(sequences);
     return body;
 }
 
@@ -221,9 +221,7 @@ private:
     static Words access_of(const BsonField& command, const std::string& name,
                            std::string_view bytes) {
         // These stages of a pipeline write, and to another collection.
-        if (name == "aggregate" &&
-            (bytes.find("$out") != bytes.npos || bytes.find("$merge") != bytes.npos))
-            return {};
+        if (name == "aggregate" && (bytes.contains("$out") || bytes.contains("$merge"))) return {};
         Words words{.only_reads = is_among(name, reading_mongo_commands)};
         const BsonField* const collection =
             name == "getmore" ? command.part("collection") : &command.parts.front();

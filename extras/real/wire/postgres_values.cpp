@@ -212,8 +212,8 @@ std::optional<std::string> array_of(Fields fields) {
 }
 
 std::optional<std::string> binary_text(std::string_view bytes, std::uint32_t type) try {
-    return std::ranges::count(postgres_arrays, type) > 0 ? array_of(Fields(bytes))
-                                                         : scalar_of(bytes, type);
+    return std::ranges::contains(postgres_arrays, type) ? array_of(Fields(bytes))
+                                                        : scalar_of(bytes, type);
 } catch (const Unreadable&) {
     return std::nullopt;
 }

@@ -63,7 +63,7 @@ public:
         sent_.erase(0, sent_.size() - rest.size());
         // After these messages, a client waits for the server, or leaves.
         constexpr std::string_view endings("\0pQFSHcfX", 9);
-        const bool is_whole = sent_.empty() && (endings.find(last_type_) != endings.npos ||
+        const bool is_whole = sent_.empty() && (endings.contains(last_type_) ||
                                                 (last_type_ == 'd' && is_replicating_));
         if (is_whole && last_type_ == 'H' && std::exchange(has_unflushed_, false))
             await(Awaited::Flush);

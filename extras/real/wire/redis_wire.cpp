@@ -29,8 +29,7 @@ std::uint32_t resp_size(char type, std::string_view digits) {
     constexpr std::string_view sized = "$=!*~>%|";
     std::uint32_t size = 0;
     const auto [after, error] = std::from_chars(digits.begin(), digits.end(), size);
-    if (sized.find(type) == sized.npos || after != digits.end() || error != std::errc())
-        throw Unreadable();
+    if (!sized.contains(type) || after != digits.end() || error != std::errc()) throw Unreadable();
     return size;
 }
 
@@ -45,7 +44,7 @@ char take_atoms(std::string_view& bytes, Atoms& atoms, int depth) {
     const char type = bytes.front();
     const std::string_view line = bytes.substr(1, end - 1);
     bytes.remove_prefix(end + 2);
-    const auto is = [type](std::string_view types) { return types.find(type) != types.npos; };
+    const auto is = [type](std::string_view types) { return types.contains(type); };
     const auto add = [&](std::string_view atom) {
         if (atoms.size() < most_atoms) atoms.push_back(atom);
         return type;
@@ -134,7 +133,7 @@ public:
 private:
     void read_line(std::string_view line) {
         if (line.empty()) throw Unreadable();
-        const auto is = [&](std::string_view types) { return types.find(line[0]) != types.npos; };
+        const auto is = [&](std::string_view types) { return types.contains(line[0]); };
         if (is("+-:,#(_") || line.substr(1) == "-1") return;
         const std::uint64_t size = resp_size(line[0], line.substr(1));
         if (is("$=!"))

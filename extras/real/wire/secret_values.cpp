@@ -81,7 +81,7 @@ constexpr std::string_view word_ends = " \t\n;&|()<>";
 std::optional<std::string> take_word(std::string_view& rest) {
     std::string word;
     bool is_literal = true;
-    for (char quote = 0; !rest.empty() && (quote != 0 || word_ends.find(rest[0]) == rest.npos);
+    for (char quote = 0; !rest.empty() && (quote != 0 || !word_ends.contains(rest[0]));
          rest.remove_prefix(1)) {
         const char c = rest[0];
         if (c == quote || (quote == 0 && (c == '\'' || c == '"'))) {
@@ -166,7 +166,7 @@ std::vector<Assignment> assignments_in(std::string_view commands) {
     };
     std::vector<Assignment> all;
     for (bool is_before_program = true; !commands.empty();) {
-        if (word_ends.find(commands[0]) != commands.npos) {
+        if (word_ends.contains(commands[0])) {
             is_before_program = is_before_program || commands.find_first_of("\n;&|(") == 0;
             commands.remove_prefix(1);
             continue;

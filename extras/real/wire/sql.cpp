@@ -197,7 +197,7 @@ std::string literal_text(std::string_view literal, std::string_view prefix, Dial
         !(prefix == "_binary" && loses_blanks(literal)))
         return std::string(literal);
     // The escapes of PostgreSQL are not decoded.
-    if (prefix == "e" && literal.find('\\') != literal.npos) return "'<bytes>'";
+    if (prefix == "e" && literal.contains('\\')) return "'<bytes>'";
     return "'" + bytes_text(bytes_of_literal(literal, dialect)) + "'";
 }
 

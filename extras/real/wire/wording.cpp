@@ -104,7 +104,7 @@ std::string sql_text(const std::string& shown, std::string_view bytes) {
 }
 
 bool loses_blanks(std::string_view bytes) {
-    return bytes.starts_with(' ') || bytes.ends_with(' ') || bytes.find("  ") != bytes.npos ||
+    return bytes.starts_with(' ') || bytes.ends_with(' ') || bytes.contains("  ") ||
            bytes.find_first_of("\t\n\v\f\r") != bytes.npos;
 }
 

@@ -98,9 +98,9 @@ bool Hosts::needs_repair(NodeId from, NodeId to, sim::SimTime now) const {
     std::vector<NodeId> reached{from};
     for (std::size_t next = 0; next < reached.size(); ++next)
         for (const NodeId server : servers)
-            if (std::ranges::count(reached, server) == 0 && acquainted(reached[next], server))
+            if (!std::ranges::contains(reached, server) && acquainted(reached[next], server))
                 reached.push_back(server);
-    return std::ranges::count(reached, to) == 0;
+    return !std::ranges::contains(reached, to);
 }
 
 Hosts::Route Hosts::route(const sim::Process& from, NodeId member,

@@ -22,7 +22,7 @@ namespace {
 /// True if the scenario gives the key another value than its default, or may draw one.
 bool changes_key(const scenario::Scenario& scenario, std::string_view key) {
     return scenario::value_of(scenario, key) != scenario::value_of({}, key) ||
-           std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
+           std::ranges::contains(scenario.draws, key, &scenario::Choice::key);
 }
 
 class NodeRules final : public world::ServiceRules {
@@ -43,14 +43,16 @@ public:
         if (!is_set("run.audits")) scenario.run.audits = true;
         world::name_base(scenario);
     }
-    std::optional<scenario::Objection> check(const scenario::Scenario& scenario) const override {
-        if (auto wrong = world::check_base(scenario)) return wrong;
+    scenario::Checked check(const scenario::Scenario& scenario) const override {
+        if (auto checked = world::check_base(scenario); !checked) return checked;
         if (changes_key(scenario, "lease.hold_max"))
-            return {{"lease.hold_max", "leave it out, because lockstepd never ends a hold"}};
+            return scenario::Objection{"lease.hold_max",
+                                       "leave it out, because lockstepd never ends a hold"};
         if (changes_key(scenario, "cluster.group_size"))
-            return {{"cluster.group_size",
-                     "leave it out, because each member of lockstepd hosts all groups"}};
-        return std::nullopt;
+            return scenario::Objection{
+                "cluster.group_size",
+                "leave it out, because each member of lockstepd hosts all groups"};
+        return {};
     }
 
     bool has_evidence(const world::ServiceFace& /*face*/, PropertyId id) const override {
@@ -143,7 +145,7 @@ public:
 
     std::string client_text(const scenario::Scenario& scenario) const override {
         constexpr const char* key = "service_settings.client";
-        if (std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0)
+        if (std::ranges::contains(scenario.draws, key, &scenario::Choice::key))
             return "several clients of lockstepd";
         const auto chosen = scenario::value_of(scenario, key);
         if (chosen == "library") return "the C++ client of lockstepd";

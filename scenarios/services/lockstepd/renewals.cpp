@@ -83,7 +83,7 @@ void HttpClient::renew_session() {
             const Held* still = held_.find(lock);
             if (held.session != session || still == nullptr || still->token != held.token) continue;
             const std::pair grant(scene_.settings.locks[lock.value - 1], held.token);
-            if (std::ranges::count(answer.locks, grant) > 0)
+            if (std::ranges::contains(answer.locks, grant))
                 extend(lock, held.token, answer);
             else
                 lose(lock, events::LossReason::SessionOver);

@@ -101,9 +101,7 @@ bool RequestReport::is_forgotten() const {
 std::vector<const Claim*> RequestReport::claims() const {
     std::vector<const Claim*> all;
     for (const AskId ask : asks_)
-        if (scene_.claims.knows(ask))
-            all.insert(all.end(), scene_.claims[ask].claims.begin(),
-                       scene_.claims[ask].claims.end());
+        if (scene_.claims.knows(ask)) all.append_range(scene_.claims[ask].claims);
     return all;
 }
 

@@ -171,7 +171,7 @@ void Restore::configure(sim::Process& process, node::Config& config) {
 
 void Restore::take_backup(sim::ProcessId server, std::string_view body, sim::SimTime asked) {
     const Result<node::Backup> backup = node::parse_backup(body);
-    LOCKSTEP_ASSERT(backup.ok(), "the backup {}", backup.error().message);
+    LOCKSTEP_ASSERT(backup.has_value(), "the backup {}", backup.error().message);
     backups_.emplace(server, backup.value());
     if (!scene_.weather.disks_honest()) return;
     world::always_audited(scene_.recorder, properties::PropertyId::Http1, server,
@@ -229,7 +229,7 @@ node::RestorePlan Restore::plan(const sim::Process& process) {
         wishes.tokens_above = highest_token() + 1;
         planned = node::plan_restore(backup, wishes, clock);
     }
-    LOCKSTEP_ASSERT(planned.ok(), "restore fails: {}", planned.error().message);
+    LOCKSTEP_ASSERT(planned.has_value(), "restore fails: {}", planned.error().message);
     scene_.recorder.note_as(world::NoteKind::Milestone, process.id(),
                             "begins a new cluster from a backup, with tokens above {} and a quiet "
                             "time of {}",

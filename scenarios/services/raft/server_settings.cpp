@@ -11,7 +11,7 @@ server::Config server_settings(const scenario::Resolved& settings) {
     config.raft.heartbeat = settings.heartbeat;
     config.raft.pre_vote = pre_vote.in(settings);
     config.snapshot_every = settings.snapshot_every;
-    config.raft.max_entries_per_append = settings.append_entries;
+    config.raft.max_entries_per_append = settings.raft.append_entries;
     config.hold_max = settings.hold_max;
     config.lock_delay = settings.lock_delay;
     config.checkpoint_every = settings.checkpoint_every;
@@ -22,10 +22,10 @@ server::Config server_settings(const scenario::Resolved& settings) {
     config.pending = settings.limits.pending;
     config.limits.ended_nonces = settings.limits.ended_nonces;
     config.limits.idle_clients = settings.limits.idle_clients;
-    config.raft.max_inflight_appends = settings.inflight_appends;
-    config.raft.max_tail_entries = settings.tail_entries;
-    config.raft.max_snapshot_piece = settings.snapshot_piece;
-    config.large_table = settings.large_table;
+    config.raft.max_inflight_appends = settings.raft.inflight_appends;
+    config.raft.max_tail_entries = settings.raft.tail_entries;
+    config.raft.max_snapshot_piece = settings.raft.snapshot_piece;
+    config.large_table = settings.raft.large_table;
     return config;
 }
 

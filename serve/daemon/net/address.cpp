@@ -31,7 +31,7 @@ Result<std::vector<SocketAddress>> look_up(const HostPort& where, int flags) {
         SocketAddress address;
         address.size = next->ai_addrlen;
         std::memcpy(&address.storage, next->ai_addr, next->ai_addrlen);
-        if (std::ranges::count(found, address.text(), &SocketAddress::text) == 0)
+        if (!std::ranges::contains(found, address.text(), &SocketAddress::text))
             found.push_back(address);
     }
     return found;

@@ -140,15 +140,15 @@ TEST_CASE("base: an assertion says what, where, and the values") {
         FAIL("it went on");
     } catch (const AssertionFailed& e) {
         const std::string text = e.what();
-        CHECK(text.find("one == two") != std::string::npos);
-        CHECK(text.find("one=1 two=2") != std::string::npos);
-        CHECK(text.find("containers_test.cpp") != std::string::npos);
+        CHECK(text.contains("one == two"));
+        CHECK(text.contains("one=1 two=2"));
+        CHECK(text.contains("containers_test.cpp"));
     }
 }
 
 TEST_CASE("base: a result is a value, or why there is none") {
     const Result<int> good(7);
-    CHECK(good.ok());
+    CHECK(good.has_value());
     CHECK(good.value() == 7);
     const Result<int> bad(Error{"expected a number", "a.toml", 3, 4});
     CHECK_FALSE(static_cast<bool>(bad));

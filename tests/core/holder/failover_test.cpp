@@ -46,9 +46,8 @@ struct Caller {
             if (now > end) break;
             failover.send(line, {}, now, effects);
             const holder::Call& last = line.call;
-            const bool is_stranger =
-                std::ranges::count(strangers,
-                                   last.address.empty() ? given.at(last.server) : last.address) > 0;
+            const bool is_stranger = std::ranges::contains(
+                strangers, last.address.empty() ? given.at(last.server) : last.address);
             refused += is_stranger ? 1 : 0;
             setback = failover.take(line, is_stranger ? stranger : holder::Answer{Kind::NotSent},
                                     now, effects);
@@ -85,8 +84,8 @@ TEST_CASE("holder: a given server that has left the cluster is tried last, but f
     CHECK(caller.fail(4) == Names{"a", "c", "x", "b"});
     for (int member = 0; member < 20; ++member) caller.hear({std::to_string(member)});
     const Names called = caller.fail(30);
-    CHECK(std::ranges::count(called, "b") > 0);
-    CHECK(std::ranges::count(called, "3") == 0);
+    CHECK(std::ranges::contains(called, "b"));
+    CHECK(!std::ranges::contains(called, "3"));
 }
 
 TEST_CASE("holder: each member is tried, however many servers were replaced before") {
@@ -97,7 +96,7 @@ TEST_CASE("holder: each member is tried, however many servers were replaced befo
         members.at(newest % 3) = std::to_string(newest);
         caller.hear(members);
         const Names called = caller.fail(30);
-        for (const std::string& member : members) REQUIRE(std::ranges::count(called, member) > 0);
+        for (const std::string& member : members) REQUIRE(std::ranges::contains(called, member));
     }
 }
 
@@ -193,7 +192,7 @@ TEST_CASE("holder: a pause for another cluster delays no call to the other addre
     caller.hear({});
     caller.meet({"a"}, seconds(20));
     CHECK(caller.failover.resumes_at(false) <= caller.now);
-    CHECK(std::ranges::count(caller.fail(2, Kind::NotNow), "b") > 0);
+    CHECK(std::ranges::contains(caller.fail(2, Kind::NotNow), "b"));
 }
 
 TEST_CASE("holder: a cluster that returns to one address is called within 2.5 s for each address") {

@@ -25,7 +25,7 @@ struct Bench {
     }
 
     const holder::Call& last() const { return effects.calls.back(); }
-    bool noticed(Notice notice) const { return std::ranges::count(effects.notices, notice) > 0; }
+    bool noticed(Notice notice) const { return std::ranges::contains(effects.notices, notice); }
     void answer(Verb verb, Kind kind, FencingToken token = {}) {
         REQUIRE(last().verb == verb);
         holder::Answer given{kind, "7", token, holder.terms().lease};
@@ -97,7 +97,7 @@ TEST_CASE("holder: a job runs under the grant that a copy of its refused acquire
     bench.holder.on_answer(repeat.id, {Kind::Yes, "", FencingToken(9), seconds(10)}, bench.now,
                            bench.effects);
     CHECK(bench.noticed(Notice::StartJob));
-    CHECK(std::ranges::count(bench.effects.calls, Verb::Release, &holder::Call::verb) == 0);
+    CHECK(!std::ranges::contains(bench.effects.calls, Verb::Release, &holder::Call::verb));
 }
 
 TEST_CASE("holder: a waiter whose answer is lost learns of its grant from its renewals") {

@@ -77,7 +77,7 @@ private:
     using End = std::pair<LinkedMember*, LinkId>;
 
     void carry_out(LinkedMember& from, const node::LinkEffects& effects) {
-        from.resets.insert(from.resets.end(), effects.resets.begin(), effects.resets.end());
+        from.resets.append_range(effects.resets);
         for (const auto& dial : effects.dials) {
             const auto to = std::ranges::find(members_, dial.address, &LinkedMember::address);
             if (to == members_.end()) continue;  // nobody answers
@@ -222,7 +222,7 @@ TEST_CASE("links: a greeting that is cut off, too long or of a later version is 
     const node::Hello own{7, 1, NodeId(1), ""};
     const std::string whole(node::encode_hello({7, 1, NodeId(2), "b:1", NodeId(1)}).text());
     const auto reads = [&](std::string_view bytes) {
-        return node::read_hello(std::as_bytes(std::span(bytes)), own).ok();
+        return node::read_hello(std::as_bytes(std::span(bytes)), own).has_value();
     };
     CHECK(reads(whole));
     for (std::size_t size = 0; size < whole.size(); ++size)

@@ -12,7 +12,7 @@ namespace {
 node::Backup backup_at(Nodes& nodes, std::uint32_t member) {
     const auto backup =
         node::parse_backup(nodes.call(member, "GET", "/cluster/backup").body.dump());
-    REQUIRE(backup.ok());
+    REQUIRE(backup.has_value());
     return backup.value();
 }
 

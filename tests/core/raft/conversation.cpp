@@ -315,7 +315,7 @@ void Conversation::persist(Node& node, std::size_t count) {
     for (; count > 0 && !node.writes.empty(); --count) {
         Write& write = node.writes.front();
         if (write.rewrite) node.file.clear();
-        node.file.insert(node.file.end(), write.bytes.begin(), write.bytes.end());
+        node.file.append_range(write.bytes);
         last = write.id;
         node.writes.pop_front();
     }
@@ -342,8 +342,8 @@ void Conversation::on_letters(const std::string& verb, const std::string& link, 
     }
     const auto copies = chosen;
     if (verb == "reverse") std::ranges::reverse(chosen);
-    letters_.insert(letters_.end(), chosen.begin(), chosen.end());
-    if (verb == "duplicate") letters_.insert(letters_.end(), copies.begin(), copies.end());
+    letters_.append_range(chosen);
+    if (verb == "duplicate") letters_.append_range(copies);
 }
 
 void Conversation::deliver(Letter letter) {

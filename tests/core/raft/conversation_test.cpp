@@ -33,7 +33,7 @@ TEST_CASE("raft: conversations") {
             std::stringstream expected;
             expected << std::ifstream(file).rdbuf();
             const std::string actual = lockstep::test::converse(expected.str());
-            REQUIRE(actual.find("\nerror: ") == std::string::npos);
+            REQUIRE(!actual.contains("\nerror: "));
             if (std::getenv("LOCKSTEP_UPDATE_GOLDEN") != nullptr)
                 std::ofstream(file) << actual;
             else

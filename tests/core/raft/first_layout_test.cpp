@@ -81,7 +81,7 @@ private:
         } else {
             wal::encode_append(persist, out, file.size());
         }
-        file.insert(file.end(), out.bytes().begin(), out.bytes().end());
+        file.append_range(out.bytes());
     }
 
     LocalTime now_;

@@ -98,7 +98,7 @@ private:
     }
     std::uint64_t size(const std::string& file) override { return content(file).size(); }
     bool append(const std::string& file, std::span<const std::byte> bytes) override {
-        content(file).insert(content(file).end(), bytes.begin(), bytes.end());
+        content(file).append_range(bytes);
         return true;
     }
     void truncate(const std::string& file, std::uint64_t size) override {

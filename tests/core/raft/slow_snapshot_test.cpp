@@ -18,9 +18,9 @@ TEST_CASE("raft: a leader stays while its majority waits for a snapshot that adv
             told += talk.command(line);
     told += talk.command("settle");
     INFO(told);
-    CHECK(told.find("stepped-down") == told.npos);
-    CHECK(told.find("n3: snapshot-piece-taken index=2 bytes=12") != told.npos);
-    CHECK(told.find("n1: commit-advanced index=3") != told.npos);
+    CHECK(!told.contains("stepped-down"));
+    CHECK(told.contains("n3: snapshot-piece-taken index=2 bytes=12"));
+    CHECK(told.contains("n1: commit-advanced index=3"));
 }
 
 }  // namespace lockstep::test

@@ -115,7 +115,7 @@ TEST_CASE("wire: any bytes are a usable roster or none") {
         if (!roster) continue;
         ++usable;
         REQUIRE_FALSE(roster->servers.empty());
-        CHECK(std::ranges::count(roster->servers, NodeId()) == 0);
+        CHECK(!std::ranges::contains(roster->servers, NodeId()));
         CHECK(wire::decode_roster(wire::encode(*roster)).value_or(wire::Roster()).servers ==
               roster->servers);
     }

@@ -208,7 +208,7 @@ TEST_CASE("lease-cheapest: no listed lease is cheaper than the recommended one",
         const std::string text = report.at("answer");
         const std::string advice = fmt::format("Use a lease of {} s", chosen_s);
         CHECK(text.starts_with(advice));
-        CHECK((text.find("\nBetter, outside your list: ") != text.npos) ==
+        CHECK((text.contains("\nBetter, outside your list: ")) ==
               report.contains("better_unlisted"));
         if (report.contains("better_unlisted")) {
             const auto better = setting_at(report, "unlisted", "better_unlisted");

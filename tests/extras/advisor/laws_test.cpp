@@ -62,8 +62,7 @@ double most_often_s(const Question& question) {
 /// A setting that the other laws rule out does not count against the first.
 bool leaves_room(const advisor::Candidate& one, const Question& question,
                  const plain_grid::Grid& grid) {
-    const bool knows_elections =
-        std::ranges::count(question.stops, "failovers", &Stops::option) > 0;
+    const bool knows_elections = std::ranges::contains(question.stops, "failovers", &Stops::option);
     if (one.outage_survived <= (question.preset == "openshift" ? 103 : knows_elections ? 0 : 2.5))
         return false;
     const auto is_narrow = [](double survived_s, double stop_s) {

@@ -103,7 +103,7 @@ std::string malformed(const std::string& text) {
         at = end;
         if (tag.starts_with("!DOCTYPE")) continue;
         if (tag == "script") at = text.find("</script>", at);
-        if (tag.find('<') != std::string::npos) return "a tag in a tag: " + tag;
+        if (tag.contains('<')) return "a tag in a tag: " + tag;
         if (std::ranges::count(tag, '"') % 2 != 0) return "an open quote: " + tag;
         if (tag.ends_with('/')) continue;
         const std::string name = tag.substr(0, tag.find_first_of(" \n"));

@@ -51,7 +51,7 @@ std::string why_not_merged(std::vector<advisor::Sweep> parts) {
 }
 
 bool holds(const std::string& text, const std::string& part) {
-    return text.find(part) != std::string::npos;
+    return text.contains(part);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ TEST_CASE("lease-settings: lengths and choices are read as they are written") {
     CHECK(length("90d") == seconds(90 * 86'400));
     CHECK(length("3650d") == seconds(3'650LL * 86'400));
     for (const char* bad : {"", "s", "15", "-1s", "1e3s", "15 x", "15x", "nan", "100000d", "1s2"})
-        CHECK_FALSE(lease::parse_length("--span", bad).ok());
+        CHECK_FALSE(lease::parse_length("--span", bad).has_value());
 
     CHECK(choice("").kind == Choice::Kind::Unset);
     CHECK(choice("15s").values({}, 20) == std::vector<Duration>{seconds(15)});
@@ -48,7 +48,7 @@ TEST_CASE("lease-settings: lengths and choices are read as they are written") {
           std::vector<Duration>{seconds(15), seconds(20), seconds(26)});
     for (const char* bad : {"15s,15s", "15s,x", "0s,5s", "2s..", "..2s", "3s..2s", "0s..2s",
                             "lease/0", "lease^2", "lease/", "x"})
-        CHECK_FALSE(lease::parse_choice("--lease", bad).ok());
+        CHECK_FALSE(lease::parse_choice("--lease", bad).has_value());
 }
 
 TEST_CASE("lease-settings: a deadline before the lease begins is impossible") {
@@ -93,7 +93,7 @@ TEST_CASE("lease-settings: ranges make settings, of two parameters at most") {
     CHECK(pairs.size() <= 24);
     for (const lease::Setting& setting : pairs) CHECK(lease::why_not(setting).empty());
     choices.lock_delay = choice("1s..2s");
-    CHECK_FALSE(lease::settings_of(choices).ok());
+    CHECK_FALSE(lease::settings_of(choices).has_value());
     choices = {};
     choices.lease = choice("1s");
     choices.renew = choice("10s");
@@ -176,7 +176,7 @@ TEST_CASE("lease-settings: rates and lengths, as somebody says") {
     CHECK(rate("1ms..5ms").any());
     for (const char* bad : {"", "2", "2/", "2/moon", "-1/day", "2/day x", "2/day x 5", "/day",
                             "2/day x 9s..5s", "nan/day", "1/dayx5s..", "2/day y 5s"})
-        CHECK_FALSE(advisor::parse_rate("--outages", bad, seconds(10)).ok());
+        CHECK_FALSE(advisor::parse_rate("--outages", bad, seconds(10)).has_value());
     CHECK(advisor::looks_like_rate("2/month x 5s"));
     CHECK(advisor::looks_like_rate("1ms..5ms"));
     CHECK(advisor::looks_like_rate("2/day"));

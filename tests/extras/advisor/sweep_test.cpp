@@ -214,7 +214,8 @@ TEST_CASE("lease-sweep: plans that make no sense are refused") {
     const auto refused = [](auto change) {
         SweepPlan plan = small_plan();
         change(plan);
-        return advisor::sweep(plan).ok() ? std::string() : advisor::sweep(plan).error().message;
+        return advisor::sweep(plan).has_value() ? std::string()
+                                                : advisor::sweep(plan).error().message;
     };
     CHECK(refused([](SweepPlan& p) { p.settings.clear(); }) == "no setting to try");
     CHECK(refused([](SweepPlan& p) { p.settings[0].renew_every = seconds(3); }) != "");

@@ -3,6 +3,7 @@
 #include "extras/advisor/advice/report.hpp"
 #include "tests/support/catch.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <limits>
 #include <string>
@@ -53,7 +54,7 @@ Conclusions told_of(const Sweep& sweep, const std::vector<std::string>& wants) {
 }
 
 bool has(const std::string& text, const std::string& part) {
-    return text.find(part) != std::string::npos;
+    return text.contains(part);
 }
 
 }  // namespace
@@ -271,11 +272,11 @@ TEST_CASE("wants: what was counted is held against the model") {
 TEST_CASE("wants: every figure is in the files") {
     const Sweep sweep = sweep_of_a_day();
     const std::string csv = sweep_csv(sweep);
-    CHECK(std::count(csv.begin(), csv.end(), '\n') == 5);
+    CHECK(std::ranges::count(csv, '\n') == 5);
     const std::string head = csv.substr(0, csv.find('\n'));
     const std::string row =
         csv.substr(head.size() + 1, csv.find('\n', head.size() + 1) - head.size() - 1);
-    CHECK(std::count(head.begin(), head.end(), ',') == std::count(row.begin(), row.end(), ','));
+    CHECK(std::ranges::count(head, ',') == std::ranges::count(row, ','));
     CHECK(has(head, "crash_takeover_p99_data_high"));
     const std::string json = sweep_json(sweep, told_of(sweep, {"losses < 40/month"}));
     CHECK(has(json, "\"chosen\": 0"));

@@ -24,7 +24,7 @@ using compare::Comparison;
 using compare::Harm;
 
 bool has(const std::string& text, const std::string& part) {
-    return text.find(part) != std::string::npos;
+    return text.contains(part);
 }
 
 }  // namespace

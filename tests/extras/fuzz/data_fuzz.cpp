@@ -26,7 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     const auto all = logs::read_text("log", text, options);
     const auto again = logs::read_text("log", text, options);
-    fuzz::demand(all.ok() == again.ok(), "the second reading ends otherwise");
+    fuzz::demand(all.has_value() == again.has_value(), "the second reading ends otherwise");
     if (!all) {
         fuzz::demand(!all.error().message.empty(), "no reason is given");
         return 0;

@@ -15,7 +15,7 @@ namespace lockstep::fuzz {
 using MakeWire = std::unique_ptr<real::Wire> (*)(std::string_view, real::Secrets&);
 
 inline void demand_one_line(const std::string& text) {
-    demand(text::printable(text) == text && text.find('\n') == text.npos,
+    demand(text::printable(text) == text && !text.contains('\n'),
            "a text does not fit into a line of a story");
 }
 

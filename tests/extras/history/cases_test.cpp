@@ -42,7 +42,7 @@ TEST_CASE("histories: each case is judged as its first line says") {
         std::istringstream codes(expected(text, "_held"));
         for (std::string code; codes >> code;) {
             INFO(code);
-            CHECK(held.find(" " + code + " ") != std::string::npos);
+            CHECK(held.contains(" " + code + " "));
         }
     }
 }

@@ -34,7 +34,7 @@ void says(const std::string& command, int code, const std::string& words) {
     const Said said = shell(command);
     INFO(command << "\n" << said.out);
     CHECK(said.code == code);
-    CHECK(said.out.find(words) != std::string::npos);
+    CHECK(said.out.contains(words));
 }
 
 }  // namespace

@@ -47,9 +47,9 @@ TEST_CASE("histories: lines may be out of order by twice the clock error") {
                                 line(100, "a", "release", "call") + line(120, "a", "release", "ok");
     CHECK(state(report_of(swapped, error_of_ms(4)), PropertyId::Belief1) == State::Held);
     const auto refused = judged(swapped, error_of_ms(3));
-    REQUIRE(!refused.ok());
+    REQUIRE(!refused.has_value());
     CHECK(refused.error().line == 5);
-    CHECK(refused.error().message.find("goes back by 8 ms") != std::string::npos);
+    CHECK(refused.error().message.contains("goes back by 8 ms"));
 }
 
 TEST_CASE("histories: tokens and writes of several clocks") {

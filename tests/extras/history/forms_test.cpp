@@ -64,7 +64,7 @@ std::string counts_of(const HistoryReport& report) {
 }
 
 bool warns_of(const HistoryReport& report, std::string_view kind) {
-    return std::ranges::count(report.warnings, kind, &history::Warning::kind) > 0;
+    return std::ranges::contains(report.warnings, kind, &history::Warning::kind);
 }
 
 std::string jepsen_op(int process, const char* type, const char* f, int time,
@@ -125,7 +125,7 @@ TEST_CASE("histories: the log of a killed container or service is read up to the
         }
     for (const std::string& text : {wrapped("", json), wrapped("app-1  | ", {json[2], json[0]})}) {
         const auto read = judged(text);
-        REQUIRE(!read.ok());
+        REQUIRE(!read.has_value());
         CHECK(read.error().message.ends_with("cut this line off, remove it"));
     }
 }
@@ -151,7 +151,7 @@ TEST_CASE("histories: Jepsen's order counts, unless the file is sorted by proces
     const HistoryReport raced = report_of(turn(0, 0, 100) + turn(1, 95, 200));
     CHECK((warns_of(raced, "time-order") && !raced.any(State::Violated)));
     CHECK(judged(turn(0, 0, 100) + turn(1, 20, 50)).error().message.starts_with("time goes back"));
-    CHECK(!judged(drawn_history(1, Spelling::Untimed), {{}, 1'000, {}}).ok());
+    CHECK(!judged(drawn_history(1, Spelling::Untimed), {{}, 1'000, {}}).has_value());
 }
 
 TEST_CASE("histories: no mix of units lets two holders pass") {

@@ -40,7 +40,7 @@ inline HistoryReport report_of(const std::string& text, const Given& given = {})
     const auto result = judged(text, given);
     INFO(text.substr(0, 2'000));
     if (!result) INFO(result.error().line << ": " << result.error().message);
-    REQUIRE(result.ok());
+    REQUIRE(result.has_value());
     return result.value();
 }
 

@@ -70,14 +70,12 @@ TEST_CASE("histories: a grant that is dropped violates GRANT-1") {
 
     auto lines = lines_of_text(all);
     std::erase_if(lines, [](const std::string& line) {
-        return line.find("acquire") != std::string::npos &&
-               line.find("\"b\"") != std::string::npos &&
-               line.find("\"id\": 1,") != std::string::npos;
+        return line.contains("acquire") && line.contains("\"b\"") && line.contains("\"id\": 1,");
     });
     REQUIRE(lines.size() == lines_of_text(all).size() - 2);
     const HistoryReport both = report_of(joined(lines));
     CHECK(in_state(both, State::Violated) == "GRANT-1");
-    CHECK(of(both, PropertyId::Grant1).violation.text.find("process b") != std::string::npos);
+    CHECK(of(both, PropertyId::Grant1).violation.text.contains("process b"));
 }
 
 TEST_CASE("histories: a renewal without a TTL keeps that of its lease") {

@@ -31,7 +31,7 @@ TEST_CASE("histories: a grant beside another has no sequential explanation") {
                              line(9, "a", "release", "call") + line(10, "a", "release", "ok");
     const HistoryReport report = report_of(both);
     CHECK(state(report, PropertyId::Lin1) == State::Violated);
-    CHECK(of(report, PropertyId::Lin1).violation.text.find("the lock") != std::string::npos);
+    CHECK(of(report, PropertyId::Lin1).violation.text.contains("the lock"));
     // A release of unknown outcome explains it, a lease that may have run out as well.
     CHECK(state(report_of(line(0, "a", "acquire", "call") + line(1, "a", "acquire", "ok") +
                           line(2, "a", "release", "call") + line(3, "a", "release", "unknown") +
@@ -74,8 +74,7 @@ TEST_CASE("histories: with several clocks, nothing is said of the order of all")
     given.clock_error = 1;
     const HistoryReport report = report_of(held_by("a", 0, 5, 1), given);
     CHECK(state(report, PropertyId::Lin1) == State::NotExercised);
-    CHECK(of(report, PropertyId::Lin1).not_exercised_because.find("one clock") !=
-          std::string::npos);
+    CHECK(of(report, PropertyId::Lin1).not_exercised_because.contains("one clock"));
 }
 
 TEST_CASE("histories: LIN-1 is not held where a grant without a token is beside those with one") {
@@ -86,7 +85,7 @@ TEST_CASE("histories: LIN-1 is not held where a grant without a token is beside 
     const HistoryReport report = report_of(mixed + held_by("a", 20, 25, 3));
     CHECK(state(report, PropertyId::Lin1) == State::Undecidable);
     const Finding& finding = of(report, PropertyId::Lin1);
-    CHECK(finding.doubt.text.find("without a token") != std::string::npos);
+    CHECK(finding.doubt.text.contains("without a token"));
     CHECK(finding.doubt.lines == std::vector<std::uint64_t>{5, 6});
     CHECK(finding.decided_by == "a token in each grant of the lock");
     // The rest is judged on.
@@ -202,7 +201,7 @@ TEST_CASE("histories: LIN-1 is not held where too much is kept to go on") {
     CHECK(finding.doubt.time > 0);
     REQUIRE(finding.doubt.lines.size() == 1);
     CHECK(finding.doubt.lines.front() > 100'000);
-    CHECK(finding.decided_by.find("each call that stays open") != std::string::npos);
+    CHECK(finding.decided_by.contains("each call that stays open"));
 }
 
 TEST_CASE("histories: the evidence of LIN-1 names processes, terms and lines") {
@@ -227,10 +226,8 @@ TEST_CASE("histories: the evidence of LIN-1 names processes, terms and lines") {
                                 line(1'100, "a", "acquire", "ok", R"("token":5)") +
                                 line(2'000, "b", "acquire", "call", R"("lock":"job")") +
                                 line(2'100, "b", "acquire", "ok", R"("token":6)"));
-    CHECK(leased.text.find("the grant of token 5 to process a (session 0d9c2c1a-7c52-4d60) ") !=
-          std::string::npos);
-    CHECK(leased.text.find("cannot have ended before 5.000000 s, when its lease expires") !=
-          std::string::npos);
+    CHECK(leased.text.contains("the grant of token 5 to process a (session 0d9c2c1a-7c52-4d60) "));
+    CHECK(leased.text.contains("cannot have ended before 5.000000 s, when its lease expires"));
     // With the line of the renewal on which that rests.
     CHECK(leased.lines == std::vector<std::uint64_t>{5, 6, 3, 4, 2});
 }

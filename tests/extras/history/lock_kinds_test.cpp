@@ -233,10 +233,10 @@ TEST_CASE("histories: bad settings for the kind of lock are refused") {
     for (const char* bad :
          {R"("permits":0)", R"("permits":-1)", R"("permits":2)", R"("reentrant":1)",
           R"("self_renewing":"true")", R"("self-renewing":true)", R"("served_within":0)", reader})
-        CHECK_FALSE(judged(settings(bad) + gets(0, "a", reader)).ok());
-    CHECK_FALSE(judged(gets(0, "a", R"("mode":"read")")).ok());
-    CHECK_FALSE(judged(gets(0, "a", R"("permits":2)")).ok());
-    CHECK(judged(settings(R"("reentrant":false,"permits":1)") + gets(0, "a", reader)).ok());
+        CHECK_FALSE(judged(settings(bad) + gets(0, "a", reader)).has_value());
+    CHECK_FALSE(judged(gets(0, "a", R"("mode":"read")")).has_value());
+    CHECK_FALSE(judged(gets(0, "a", R"("permits":2)")).has_value());
+    CHECK(judged(settings(R"("reentrant":false,"permits":1)") + gets(0, "a", reader)).has_value());
 }
 
 }  // namespace lockstep::test::histories::kinds

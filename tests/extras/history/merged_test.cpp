@@ -26,11 +26,11 @@ Result<HistoryReport> merged(const std::vector<std::string>& texts, const Given&
 void refused(const std::vector<std::string>& texts, const std::string& file, int at,
              const std::string& because, const Given& given = {}) {
     const auto result = merged(texts, given);
-    REQUIRE(!result.ok());
+    REQUIRE(!result.has_value());
     INFO(result.error().message);
     CHECK(result.error().file == file);
     CHECK(result.error().line == at);
-    CHECK(result.error().message.find(because) != std::string::npos);
+    CHECK(result.error().message.contains(because));
 }
 
 std::string header(const std::string& settings) {
@@ -64,7 +64,7 @@ TEST_CASE("histories: one file for each process gives the verdicts of the whole 
         for (const auto& [process, text] : of_process) texts.push_back(text);
         const HistoryReport whole = report_of(run.text);
         const auto parts = merged(texts);
-        REQUIRE(parts.ok());
+        REQUIRE(parts.has_value());
         const HistoryReport& report = parts.value();
         CHECK(report.operations == whole.operations);
         CHECK(report.processes == whole.processes);
@@ -82,15 +82,14 @@ TEST_CASE("histories: one file for each process gives the verdicts of the whole 
 TEST_CASE("histories: two holders in two files are found, and the evidence names both files") {
     const std::vector<std::string> texts{holds("x", 0, 30), holds("y", 10, 20)};
     const auto result = merged(texts);
-    REQUIRE(result.ok());
+    REQUIRE(result.has_value());
     CHECK(state(result.value(), PropertyId::Lock1) == State::Violated);
     const std::string text = history::report_text(result.value(), {});
     CHECK(text.find("2 files  4 operations of 2 processes") == 0);
-    CHECK(text.find("a.jsonl:2  a.jsonl:3  b.jsonl:2") != std::string::npos);
+    CHECK(text.contains("a.jsonl:2  a.jsonl:3  b.jsonl:2"));
     const std::string json = history::report_json(result.value());
-    CHECK(json.find(R"("files":["a.jsonl","b.jsonl"])") != std::string::npos);
-    CHECK(json.find(R"("lines":[2,2,3],"files":["a.jsonl","b.jsonl","a.jsonl"])") !=
-          std::string::npos);
+    CHECK(json.contains(R"("files":["a.jsonl","b.jsonl"])"));
+    CHECK(json.contains(R"("lines":[2,2,3],"files":["a.jsonl","b.jsonl","a.jsonl"])"));
     CHECK(merged({holds("x", 0, 30), holds("y", 40, 50)}).value().any(State::Violated) == false);
 }
 
@@ -106,11 +105,11 @@ TEST_CASE("histories: settings of several files must agree") {
     given.ttl = 7'000'000;
     const auto decided =
         merged({header(R"("ttl":5000000)") + x, header(R"("ttl":6000000)") + y}, given);
-    REQUIRE(decided.ok());
+    REQUIRE(decided.has_value());
     CHECK(decided.value().terms.ttl == 7'000'000);
     // One file speaks for all.
     const auto one = merged({x, header(R"("ttl":6000000,"lost":"told")") + y});
-    REQUIRE(one.ok());
+    REQUIRE(one.has_value());
     CHECK(one.value().terms.ttl == 6'000'000);
 }
 
@@ -120,13 +119,13 @@ TEST_CASE("histories: errors in one of several files") {
     refused({x, line(5, "y", "release", "ok")}, "b.jsonl", 1, "has no open release");
     // Two processes with one name could hold the lock together, and nobody would notice.
     refused({holds("x", 10, 20), x}, "b.jsonl", 3, "process x has lines in a.jsonl at the same");
-    CHECK(merged({holds("x", 40, 50), x}).ok());
+    CHECK(merged({holds("x", 40, 50), x}).has_value());
     refused({line(0, "x", "acquire", "call"), line(1, "x", "acquire", "call")}, "b.jsonl", 1,
             "the acquire called at line 1 of another file");
     const std::int64_t since_1970 = 1'700'000'000'000;
     refused({holds("y", since_1970, since_1970 + 5), x}, "a.jsonl", 1, "more than a year after");
     refused({"", "\n"}, "a.jsonl", 0, "no operation");
-    CHECK(merged({"", x}).ok());
+    CHECK(merged({"", x}).has_value());
 }
 
 TEST_CASE("histories: a version that is seen before it is written shows that clocks differ") {
@@ -140,7 +139,7 @@ TEST_CASE("histories: a version that is seen before it is written shows that clo
     const auto difference = [&](std::int64_t second, const Given& given = {}) {
         const auto report =
             merged({write(1000, "a", 1) + write(1100, "a", 3), write(second, "b", 2)}, given);
-        REQUIRE(report.ok());
+        REQUIRE(report.has_value());
         return report.value().clocks_differ;
     };
     CHECK(!difference(1050));

@@ -26,14 +26,14 @@ TEST_CASE("histories: control characters stay out of what is printed") {
     };
     const std::string printed = history::report_text(report, {});
     CHECK(controls(printed) == 0);
-    CHECK(printed.find("\xc2\x9b") == std::string::npos);
-    CHECK(printed.find(R"(process \x1b[31m\x07\x7f\x0a\xc2\x9b2J)") != std::string::npos);
+    CHECK(!printed.contains("\xc2\x9b"));
+    CHECK(printed.contains(R"(process \x1b[31m\x07\x7f\x0a\xc2\x9b2J)"));
     const std::string json = history::report_json(report);
     CHECK(controls(json) == 0);
-    CHECK(json.find("\xc2\x9b") == std::string::npos);
-    CHECK(json.find('\xff') == std::string::npos);
+    CHECK(!json.contains("\xc2\x9b"));
+    CHECK(!json.contains('\xff'));
     // The names as they are, for whoever reads them from there.
-    CHECK(json.find(R"(process \u001b[31m\u0007\u007f\u000a\u009b2J)") != std::string::npos);
+    CHECK(json.contains(R"(process \u001b[31m\u0007\u007f\u000a\u009b2J)"));
 }
 
 }  // namespace lockstep::test::histories

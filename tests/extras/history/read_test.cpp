@@ -11,10 +11,10 @@ const std::string a_call = R"({"time":5,"process":"a","op":"acquire","type":"cal
 void refused(const std::string& text, int at, const std::string& because, int column = 0) {
     const auto result = judged(text);
     INFO(text.substr(0, 500));
-    REQUIRE(!result.ok());
+    REQUIRE(!result.has_value());
     INFO(result.error().message);
     CHECK(result.error().line == at);
-    CHECK(result.error().message.find(because) != std::string::npos);
+    CHECK(result.error().message.contains(because));
     if (column > 0) CHECK(result.error().column == column);
 }
 
@@ -98,7 +98,7 @@ TEST_CASE("histories: calls and ends must go together") {
     CHECK(judged(call + line(2, "b", "acquire", "call", R"("id":7)") +
                  line(3, "a", "acquire", "no", R"("id":7)") +
                  line(4, "a", "acquire", "call", R"("id":7)"))
-              .ok());
+              .has_value());
 }
 
 TEST_CASE("histories: a cut off last line is said to be cut off") {
@@ -106,7 +106,7 @@ TEST_CASE("histories: a cut off last line is said to be cut off") {
     CHECK(report_of(good + R"({"time":3000000,"proc)").warnings.at(0).kind == "cut-off");
     refused(good + R"({"time":3000000,"proc":1})", 3, "no field is called");
     // One that merely has no line end is whole.
-    CHECK(judged(good.substr(0, good.size() - 1)).ok());
+    CHECK(judged(good.substr(0, good.size() - 1)).has_value());
 }
 
 TEST_CASE("histories: marks, line ends and empty lines of other systems") {
@@ -156,14 +156,14 @@ TEST_CASE("histories: names are texts or numbers, escaped or not") {
                  "\n"
                  R"({"time":2,"process":"7","op":"acquire","type":"ok"})"
                  "\n")
-              .ok());
+              .has_value());
 }
 
 TEST_CASE("histories: every cut of a line is refused or a whole line, never worse") {
     const std::string whole = lines_of_text(data("handover.jsonl"))[1];
     for (std::size_t size = 1; size < whole.size(); ++size) {
         const auto result = judged(whole.substr(0, size) + "\n");
-        CHECK(!result.ok());
+        CHECK(!result.has_value());
     }
     for (std::size_t at = 0; at < whole.size(); ++at)
         for (const char c : {'\0', '"', '\\', '{', '}', ',', ':', '9', '\x80', ' '}) {
@@ -187,7 +187,7 @@ TEST_CASE("histories: mutex histories of Jepsen are read") {
 
     const HistoryReport two = report_of(data("jepsen-two-holders.edn"));
     CHECK(in_state(two, State::Violated) == "LOCK-1 BELIEF-1 LIN-1");
-    CHECK(of(two, PropertyId::Belief1).violation.text.find("token 7") != std::string::npos);
+    CHECK(of(two, PropertyId::Belief1).violation.text.contains("token 7"));
     CHECK(of(two, PropertyId::Belief1).violation.lines == std::vector<std::uint64_t>{4, 6, 7});
 }
 

@@ -84,7 +84,7 @@ TEST_CASE("histories: what real servers did") {
         std::fclose(file);
         CHECK(state(bare, PropertyId::Fence1) ==
               (recorded.lost_update > 0 ? State::Violated : State::Held));
-        REQUIRE(judged.ok());
+        REQUIRE(judged.has_value());
         const HistoryReport& report = judged.value();
         CHECK(in_state(report, State::Violated) == recorded.violated);
         CHECK(in_state(report, State::Undecidable).empty());

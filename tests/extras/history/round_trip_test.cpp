@@ -15,9 +15,8 @@ std::vector<std::size_t> having(const std::vector<std::string>& lines,
                                 const std::vector<std::string>& words) {
     std::vector<std::size_t> out;
     for (std::size_t i = 0; i < lines.size(); ++i)
-        if (std::ranges::all_of(words, [&](const std::string& word) {
-                return lines[i].find(word) != std::string::npos;
-            }))
+        if (std::ranges::all_of(words,
+                                [&](const std::string& word) { return lines[i].contains(word); }))
             out.push_back(i);
     return out;
 }
@@ -106,7 +105,7 @@ TEST_CASE("histories: a renewal of a run may be answered yes after its TTL, and 
     REQUIRE(own.size() > 2);
     const std::string call = lines[own.back()];
     const std::string end = lines[end_of(lines, own.back())];
-    REQUIRE(end.find("\"ok\"") != std::string::npos);
+    REQUIRE(end.contains("\"ok\""));
     const auto moved_to = [&](std::int64_t time, bool refused) {
         auto moved = lines;
         std::erase(moved, call);

@@ -17,12 +17,12 @@ json page_of(const std::string& text, const std::string& failure = "") {
     REQUIRE(std::fwrite(text.data(), 1, text.size(), file) == text.size());
     std::rewind(file);
     const auto report = history::judge_file(::fileno(file), "dir/h.jsonl", {});
-    REQUIRE(report.ok());
+    REQUIRE(report.has_value());
     std::rewind(file);
     const auto page = history::timeline_page({{::fileno(file), "dir/h.jsonl"}}, report.value(),
                                              "command", failure);
     std::fclose(file);
-    REQUIRE(page.ok());
+    REQUIRE(page.has_value());
     return timeline::data_of(page.value());
 }
 
@@ -133,7 +133,7 @@ TEST_CASE("histories: lines about faults have no effect on the verdicts") {
     const std::string with_faults = late_write();
     std::string without;
     for (const std::string& each : lines_of_text(with_faults))
-        if (each.find("fault") == std::string::npos) without += each + "\n";
+        if (!each.contains("fault")) without += each + "\n";
     const HistoryReport a = report_of(with_faults);
     const HistoryReport b = report_of(without);
     CHECK(a.operations == b.operations);
@@ -144,8 +144,8 @@ TEST_CASE("histories: lines about faults have no effect on the verdicts") {
     }
     const auto refused = [&](const std::string& bad, const std::string& because) {
         const auto result = judged(with_faults + bad);
-        REQUIRE(!result.ok());
-        CHECK(result.error().message.find(because) != std::string::npos);
+        REQUIRE(!result.has_value());
+        CHECK(result.error().message.contains(because));
     };
     refused(line(2'000, "a", "fault", "call"), "'fault' is missing");
     refused(fault(2'000, "a", "no"), "expected call when the fault begins");

@@ -24,7 +24,7 @@ scenario::Scenario with_service(std::string_view text, const std::string& servic
     const auto parsed =
         scenario::parse_scenario(text, "kit.toml", {service, harness::check_service});
     INFO((parsed ? "" : harness::error_text(parsed.error())));
-    REQUIRE(parsed.ok());
+    REQUIRE(parsed.has_value());
     return parsed.value();
 }
 

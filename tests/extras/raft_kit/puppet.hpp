@@ -94,7 +94,7 @@ inline harness::Outcome play(Puppet::Script script, const std::string& cluster =
             cluster,
         "puppet.toml", {"raft", harness::check_service});
     INFO((scenario ? "" : harness::error_text(scenario.error())));
-    REQUIRE(scenario.ok());
+    REQUIRE(scenario.has_value());
     return harness::run(scenario.value(), 1, {.keep_log = true});
 }
 

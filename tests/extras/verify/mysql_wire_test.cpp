@@ -56,7 +56,7 @@ std::vector<Turn> my_login(std::uint64_t capabilities) {
 /// Logs in, plays the turns, and leaves the login out of the result.
 Decoded mysql_session(std::uint64_t capabilities, const std::vector<Turn>& turns) {
     std::vector<Turn> all = my_login(capabilities | basic_capabilities);
-    all.insert(all.end(), turns.begin(), turns.end());
+    all.append_range(turns);
     return without_login(decoded_in_any_pieces(mysql_wire, all), 2);
 }
 

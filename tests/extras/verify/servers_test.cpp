@@ -22,7 +22,8 @@ std::map<std::string, std::string> variables_with(const std::vector<const Server
             nodes.push_back({"db", {usual_port(*kind, i)}});
     }
     std::map<std::string, std::string> all;
-    for (const std::string& entry : real::launch_of(command, "worker-a", setup, nodes).environment)
+    for (const std::string& entry :
+         real::verify::launch_of(command, "worker-a", setup, nodes).environment)
         all[entry.substr(0, entry.find('='))] = entry.substr(entry.find('=') + 1);
     return all;
 }

@@ -166,8 +166,7 @@ TEST_CASE("verify story: excerpts cut no number, and keep IDs apart") {
     for (std::size_t most = 10; most < text.size(); ++most) {
         const std::string part = excerpt_of(text, most);
         CHECK(part.size() <= most);
-        CHECK((part.find_first_of("12345678") == part.npos) ==
-              (part.find("-1234.5678") == part.npos));
+        CHECK((part.find_first_of("12345678") == part.npos) == (!part.contains("-1234.5678")));
     }
     const std::string two = "6774858000000000000000a1 6774858000000000000000a2";
     ShortIds ids;

@@ -4,6 +4,8 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/patterns.hpp"
 
+#include <algorithm>
+
 namespace lockstep::test::timeline {
 namespace {
 
@@ -16,8 +18,8 @@ TEST_CASE("timeline-page: is one page that asks for nothing from anywhere") {
     HandMade made;
     made.grant(1'000, HandMade::a, 5, 33);
     const std::string page = page_of(made.run());
-    CHECK(page.find("<style>") != std::string::npos);
-    CHECK(page.find("default-src 'none'") != std::string::npos);
+    CHECK(page.contains("<style>"));
+    CHECK(page.contains("default-src 'none'"));
     const char* outside =
         "src=|href=(?!\"#)|url\\((?!#)|@import|fetch\\(|XMLHttp|https?://(?!www\\.w3\\.org/2000/"
         "svg)";
@@ -31,7 +33,7 @@ TEST_CASE("timeline-page: is one page that asks for nothing from anywhere") {
 TEST_CASE("timeline-page: a run that passes has its story, and opens at the first fault") {
     const json data =
         data_of(page_of(run_of(std::string(places::test_dir) + "/repro/files/four.toml", 1)));
-    CHECK(data["story"].dump().find("a failover from") != std::string::npos);
+    CHECK(data["story"].dump().contains("a failover from"));
     CHECK(data["cursor"] == 2'000'000);
     CHECK(data["window"][0] == 1'500'000);
     CHECK(data["window"][1] > data["story"].back()[0]);
@@ -56,7 +58,7 @@ TEST_CASE("timeline-page: what came from outside cannot leave its place") {
     why.story = {{why.at, HandMade::a, evil, true, 2}};
     why.chain = {0, 2, 3};
     const std::string page = page_of(made.run(), {evil, evil, why, {}});
-    CHECK(page.find("alert(1)</script>") == std::string::npos);
+    CHECK(!page.contains("alert(1)</script>"));
     const json data = data_of(page);
     const std::string safe = data["title"];
     CHECK(safe.starts_with("</script><script>alert(1)</script><!-- \" \\ \uFFFD \x01 "));
@@ -80,11 +82,10 @@ TEST_CASE("timeline-page: a short run is there as a whole") {
     const auto end = data["end"].get<std::int64_t>();
     CHECK(data["detail"] == json::array({0, end}));
     CHECK(data["leftOut"] == "");
-    const auto sent =
-        std::count_if(run.outcome.log.begin(), run.outcome.log.end(), [](const auto& l) {
-            const auto* line = std::get_if<harness::MessageLine>(&l.what);
-            return line != nullptr && !line->is_note;
-        });
+    const auto sent = std::ranges::count_if(run.outcome.log, [](const auto& l) {
+        const auto* line = std::get_if<harness::MessageLine>(&l.what);
+        return line != nullptr && !line->is_note;
+    });
     CHECK(data["messages"].size() == static_cast<std::size_t>(sent));
     std::int64_t last = 0;
     for (const auto& logged : run.outcome.log)
@@ -200,7 +201,7 @@ TEST_CASE("timeline-page: late times fit their column, and the headline stands o
         const std::string dom = in_browser(folder.write(name, page));
         if (dom.empty()) return skipped("install chromium to look at the timeline");
         INFO(name);
-        CHECK(dom.find("<title>true 0 cut, 0 twice</title>") != std::string::npos);
+        CHECK(dom.contains("<title>true 0 cut, 0 twice</title>"));
     }
 }
 
@@ -218,7 +219,7 @@ TEST_CASE("timeline-page: no label of a fault crosses the edge of a bar", "[long
     }, 2000)</script>)");
     const std::string dom = in_browser(folder.write("run.html", page));
     if (dom.empty()) return skipped("install chromium to look at the timeline");
-    CHECK(dom.find("<title>true 0 cross</title>") != std::string::npos);
+    CHECK(dom.contains("<title>true 0 cross</title>"));
 }
 
 TEST_CASE("timeline-page: its script runs without an error where there is a browser", "[long]") {
@@ -236,8 +237,8 @@ TEST_CASE("timeline-page: its script runs without an error where there is a brow
         INFO(name);
         const std::string dom = in_browser(folder.write(name + ".html", with_trap(page_of(run))));
         if (dom.empty()) return;  // it does not run here
-        CHECK(dom.find("TRAP") == std::string::npos);
-        CHECK(dom.find("simulated ·") != std::string::npos);  // the script wrote it
+        CHECK(!dom.contains("TRAP"));
+        CHECK(dom.contains("simulated ·"));  // the script wrote it
     }
 }
 

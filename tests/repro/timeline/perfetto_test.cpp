@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <tuple>
@@ -149,8 +150,8 @@ private:
 
 std::size_t count(const json& trace, const std::string& phase) {
     const auto& events = trace["traceEvents"];
-    return static_cast<std::size_t>(std::count_if(
-        events.begin(), events.end(), [&](const json& event) { return event["ph"] == phase; }));
+    return static_cast<std::size_t>(
+        std::ranges::count_if(events, [&](const json& event) { return event["ph"] == phase; }));
 }
 
 TEST_CASE("perfetto: traces of runs with every kind of trouble follow the format", "[long]") {

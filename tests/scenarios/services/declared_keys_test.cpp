@@ -101,10 +101,9 @@ const std::string* entry_for(const std::map<std::string, std::string>& table,
 
 /// Returns the scenario with these settings, as `lockstep run --set` would.
 scenario::Scenario with_sets(scenario::Scenario scenario, const Sets& sets) {
-    const auto error = scenario::apply_sets(scenario, sets);
-    if (error) FAIL(error->message);
-    REQUIRE_FALSE(
-        harness::adopt_common_keys(scenario, sets, [](std::string_view) { return false; }));
+    const auto applied = scenario::apply_sets(scenario, sets);
+    if (!applied) FAIL(applied.error().message);
+    REQUIRE(harness::adopt_common_keys(scenario, sets, [](std::string_view) { return false; }));
     return scenario;
 }
 
@@ -150,7 +149,7 @@ Sets other_values(const world::SettingFace& setting) {
 
 bool declares(const world::ServiceFace& face, const std::string& key) {
     return harness::uses_key(face, key) ||
-           std::ranges::count(face.aliases, key, &world::KeyAlias::key) > 0;
+           std::ranges::contains(face.aliases, key, &world::KeyAlias::key);
 }
 
 std::vector<harness::ServiceEntry> built_in_services() {
@@ -201,7 +200,7 @@ TEST_CASE("keys: each key that a service does not declare gets a warning, and ch
                   Sets{fmt::format("{} has no effect: the service {} does not use it", key,
                                    service.name)});
             // lockstepd refuses its only such key.
-            if (!harness::check_service(changed))
+            if (harness::check_service(changed))
                 CHECK(harness::run(changed, 1, until).digest ==
                       harness::run(fixed, 1, until).digest);
         }

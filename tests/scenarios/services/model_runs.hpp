@@ -32,9 +32,9 @@ public:
         std::vector<std::string> all;
         std::istringstream words(sets);
         for (std::string word; words >> word;) all.push_back(word);
-        if (const auto error = scenario::apply_sets(scenario_, all))
-            FAIL(scenario::to_string(*error));
-        REQUIRE_FALSE(harness::check_service(scenario_));
+        if (const auto done = scenario::apply_sets(scenario_, all); !done)
+            FAIL(scenario::to_string(done.error()));
+        REQUIRE(harness::check_service(scenario_));
         for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
             outcomes_.push_back(
                 harness::run(scenario_, seed, {.keep_log = true, .keep_messages = true}));

@@ -35,7 +35,8 @@ appendonly = "yes"
 int count(PropertyId id, Verdict verdict, const std::string& more,
           const std::vector<std::string>& sets = {}) {
     scenario::Scenario scenario = scenario_from(basis + more);
-    if (const auto error = scenario::apply_sets(scenario, sets)) FAIL(scenario::to_string(*error));
+    if (const auto done = scenario::apply_sets(scenario, sets); !done)
+        FAIL(scenario::to_string(done.error()));
     int seeds = 0;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
         const harness::Outcome outcome = harness::run(scenario, seed);
@@ -96,7 +97,7 @@ TEST_CASE("redis: a renewed lock expires when it should, unless the server's clo
 TEST_CASE("redis: fencing is refused, because this lock has no tokens") {
     const auto refused = harness::load_scenario("redis-calm", {"resource.fencing=fenced"});
     REQUIRE_FALSE(refused);
-    CHECK(refused.error().message.find("has no fencing tokens") != std::string::npos);
+    CHECK(refused.error().message.contains("has no fencing tokens"));
     CHECK(harness::load_scenario("redis-calm", {"resource.fencing=none"}));
 }
 

@@ -48,7 +48,7 @@ TEST_CASE("variants: each scenario of raft runs with lockstepd, unless lockstepd
             without.push_back(name);
             written.service = "lockstepd";
             // lockstepd accepts the settings of `backlog`, but never works that backlog off.
-            CHECK(harness::check_service(written).has_value() == (name != "backlog"));
+            CHECK(harness::check_service(written).has_value() == (name == "backlog"));
             CHECK(error_of(name, {"service=lockstepd"}).contains(why));
             CHECK(error_of(variant, {}).contains(why));
         }

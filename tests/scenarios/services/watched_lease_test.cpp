@@ -78,7 +78,8 @@ for = "40s"
 
 std::vector<harness::Outcome> runs(const char* service, const char* faults, const Sets& sets = {}) {
     scenario::Scenario scenario = scenario_from(std::string(service) + basis + faults);
-    if (const auto error = scenario::apply_sets(scenario, sets)) FAIL(scenario::to_string(*error));
+    if (const auto done = scenario::apply_sets(scenario, sets); !done)
+        FAIL(scenario::to_string(done.error()));
     std::vector<harness::Outcome> all;
     for (std::uint64_t seed = 1; seed <= few_or_all(10U, 40U); ++seed)
         all.push_back(harness::run(scenario, seed, {.keep_log = true}));

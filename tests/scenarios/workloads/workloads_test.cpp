@@ -43,7 +43,7 @@ TEST_CASE("workloads: each passes every point, and breaks no promise") {
         std::array<int, scenario::point_names.size()> passed{};
         run.each<events::PointReached>(
             [&](auto, const events::PointReached& e, auto) { ++passed.at(e.point); });
-        CHECK(*std::min_element(passed.begin(), passed.end()) >= 5);
+        CHECK(*std::ranges::min_element(passed) >= 5);
         CHECK(run.processes<events::PointReached>() == 4);  // the probe, too
     }
 }
@@ -177,8 +177,7 @@ TEST_CASE("workloads: herd asks for one lock at about the same time, and again")
         ++all;
     });
     CHECK(all > 60);
-    const auto herds =
-        std::count_if(asked.begin(), asked.end(), [](const auto& a) { return a.second >= 6; });
+    const auto herds = std::ranges::count_if(asked, [](const auto& a) { return a.second >= 6; });
     CHECK(herds >= 10);
     CHECK(run.reached(Mark::WaiterQueued) > all / 2);
 }

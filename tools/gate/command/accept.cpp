@@ -23,12 +23,12 @@ bool is_name(const std::string& name) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                c == '-' || c == '_' || c == '.';
     };
-    return !name.empty() && name.front() != '.' && std::all_of(name.begin(), name.end(), good);
+    return !name.empty() && name.front() != '.' && std::ranges::all_of(name, good);
 }
 
 /// Accepts only a repro whose replay fails again or holds. Otherwise a passing regression could
 /// mean that the bug is fixed, or that a fault misses its target.
-std::optional<Error> refuse(const Replay& replay, const std::string& file) {
+Result<void> refuse(const Replay& replay, const std::string& file) {
     if (replay.untrustworthy)
         return Error{
             "this program wrote the repro, but now computes another digest; run `lockstep replay` "
@@ -47,7 +47,7 @@ std::optional<Error> refuse(const Replay& replay, const std::string& file) {
                                  "correct this fault",
                                  replay.missed.empty() ? "a fault" : replay.missed.front()),
                      file};
-    return std::nullopt;
+    return {};
 }
 
 /// Returns the nearest folder of regressions. A new one belongs at the top of the checkout, where
@@ -76,7 +76,8 @@ ExitCode accept(const AcceptArguments& arguments) {
     if (fs::exists(to) && !fs::equivalent(to, arguments.file))
         return cli::bad_input({"exists already; choose another --name", to.string()});
     const Replay replay = repro::replay_any_seed(repro);
-    if (const auto error = refuse(replay, arguments.file)) return cli::bad_input(*error);
+    if (const auto checked = refuse(replay, arguments.file); !checked)
+        return cli::bad_input(checked.error());
     if (replay.retimed) repro.scenario = *replay.retimed;
     if (replay.result == Replay::Result::FailsAgain)
         if (const std::string why = repro::why_it_never_passes(repro, replay.outcome); !why.empty())
@@ -97,8 +98,8 @@ ExitCode accept(const AcceptArguments& arguments) {
     repro.original = original;
     std::error_code ignored;  // writing the file reports it
     fs::create_directories(to.parent_path(), ignored);
-    if (const auto error = posix::write_whole(to, repro::to_toml(repro)))
-        return cli::bad_input(*error);
+    if (const auto done = posix::write_whole(to, repro::to_toml(repro)); !done)
+        return cli::bad_input(done.error());
     fmt::print("{}: accepted\n", to.string());
     if (replay.result == Replay::Result::FailsAgain && !repro::is_intended(repro))
         fmt::print(

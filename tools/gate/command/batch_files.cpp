@@ -19,8 +19,9 @@ Result<BatchFiles> BatchFiles::open(const std::string& json, const std::string& 
     files.json_ = {"--json", json};
     files.junit_ = {"--junit", junit};
     files.rates_ = {"--rates", rates};
-    if (auto error = cli::check_outputs({&files.json_, &files.junit_, &files.rates_}))
-        return *error;
+    if (const auto checked = cli::check_outputs({&files.json_, &files.junit_, &files.rates_});
+        !checked)
+        return checked.error();
     return files;
 }
 

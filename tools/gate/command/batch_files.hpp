@@ -20,8 +20,8 @@ public:
                                    const std::string& rates);
     /// Writes these files. Also prints the table, unless one of them goes to standard output.
     /// `build` identifies the program that ran the batch. Returns the exit code for the batch.
-    ExitCode write(const harness::SettledBatch& batch, const std::string& build, bool verbose,
-                   std::uint32_t plan_epoch = scenario::plan_epoch);
+    harness::ExitCode write(const harness::SettledBatch& batch, const std::string& build,
+                            bool verbose, std::uint32_t plan_epoch = scenario::plan_epoch);
 
     /// Lets write() say which code these scenarios tested, and what its design asks of the checks.
     void name_subject(const harness::Batch& batch, const std::vector<scenario::Scenario>& scenarios,

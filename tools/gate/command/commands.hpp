@@ -9,6 +9,8 @@
 /// The commands that run many seeds, and decide whether a change may pass.
 namespace lockstep::gate::command {
 
+using harness::ExitCode;
+
 void add_gate(cli::CommandLine& line);
 void add_explore(cli::CommandLine& line);
 void add_merge(cli::CommandLine& line);

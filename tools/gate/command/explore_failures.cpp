@@ -55,8 +55,8 @@ std::string name_without_cause(const Fingerprint& why) {
 
 /// Returns how many failures of each scenario to examine.
 std::size_t examined_of_each(const harness::Batch& batch) {
-    const auto failing = std::count_if(batch.tallies.begin(), batch.tallies.end(),
-                                       [](const Tally& tally) { return tally.failed() > 0; });
+    const auto failing =
+        std::ranges::count_if(batch.tallies, [](const Tally& tally) { return tally.failed() > 0; });
     return std::min(Tally::failures_kept,
                     most_examined / std::clamp<std::size_t>(static_cast<std::size_t>(failing), 1,
                                                             most_examined));
@@ -86,7 +86,7 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
     std::vector<Kind> kinds;
     for (std::size_t i = 0; i < runs.size(); ++i)
         for (const Fingerprint& why : found[i]) {
-            const auto same = std::find_if(kinds.begin(), kinds.end(), [&](const Kind& kind) {
+            const auto same = std::ranges::find_if(kinds, [&](const Kind& kind) {
                 return kind.subject == subjects[i] && kind.why == why;
             });
             const Kind one{subjects[i], runs[i].failure->seed, why, 1,

@@ -46,9 +46,10 @@ Result<GateFiles> GateFiles::open(const GateArguments& arguments) {
     files.junit_ = {"--junit", arguments.junit};
     if (!cli::same_file(arguments.summary, step_summary()))
         files.summary_ = {"--summary", arguments.summary};
-    if (auto error = cli::check_outputs({&files.json_, &files.junit_, &files.summary_},
-                                        {arguments.known, arguments.rates}))
-        return *error;
+    if (const auto checked = cli::check_outputs({&files.json_, &files.junit_, &files.summary_},
+                                                {arguments.known, arguments.rates});
+        !checked)
+        return checked.error();
     return files;
 }
 

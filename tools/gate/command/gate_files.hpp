@@ -14,7 +14,7 @@ public:
     static Result<GateFiles> open(const GateArguments& arguments);
     /// Returns the exit code for the report. If a file could not be written, success becomes
     /// `Undecided`.
-    ExitCode write(const GateReport& report);
+    harness::ExitCode write(const GateReport& report);
 
 private:
     GateFiles() = default;

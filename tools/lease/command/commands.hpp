@@ -9,6 +9,8 @@
 /// `lease`. For advice from logs, extras/advisor takes this command over.
 namespace lockstep::lease::command {
 
+using harness::ExitCode;
+
 void add_lease(cli::CommandLine& line);
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): released members keep their order

@@ -18,21 +18,21 @@ cli::OutputFile plot_file(const std::string& folder, const std::string& name) {
 
 }  // namespace
 
-std::optional<Error> check_lease_files(const LeaseArguments& arguments,
-                                       const std::vector<std::string>& inputs) {
+Result<void> check_lease_files(const LeaseArguments& arguments,
+                               const std::vector<std::string>& inputs) {
     const cli::OutputFile csv("--csv", arguments.csv);
     const cli::OutputFile json("--json", arguments.json);
     const cli::OutputFile html("--html", arguments.html);
-    if (auto error = cli::check_outputs({&csv, &json, &html}, inputs)) return error;
-    if (arguments.plots.empty()) return std::nullopt;
+    if (auto checked = cli::check_outputs({&csv, &json, &html}, inputs); !checked) return checked;
+    if (arguments.plots.empty()) return {};
     std::error_code error;
     std::filesystem::create_directories(arguments.plots, error);
     if (error)
         return Error{"--plots: cannot create this folder: " + error.message(), arguments.plots};
     // The results decide which other plots there are. Each is checked when it is written.
     for (const char* name : {"losses", "takeover"})
-        if (auto refusal = plot_file(arguments.plots, name).check()) return refusal;
-    return std::nullopt;
+        if (auto checked = plot_file(arguments.plots, name).check(); !checked) return checked;
+    return {};
 }
 
 bool write_lease_files(const LeaseArguments& arguments, const LeaseContents& contents) {

@@ -15,8 +15,8 @@ namespace lockstep::lease::command {
 
 /// Checks the output paths before the simulation starts. `inputs` are files that are read and must
 /// not be overwritten. Existing files keep their contents.
-std::optional<Error> check_lease_files(const LeaseArguments& arguments,
-                                       const std::vector<std::string>& inputs);
+Result<void> check_lease_files(const LeaseArguments& arguments,
+                               const std::vector<std::string>& inputs);
 
 /// Each function is called only if its option is given. It is empty if the report has no such form.
 struct LeaseContents {

@@ -143,8 +143,9 @@ ExitCode sweep_leases(const LeaseArguments& arguments) {
     if (!variants) return cli::bad_input(variants.error());
     if (const auto fits = cli::check_seeds(1, arguments.seeds); !fits)
         return cli::bad_input(fits.error());
-    if (const auto error = check_lease_files(arguments, {cli::path_of(arguments.scenario)}))
-        return cli::bad_input(*error);
+    if (const auto checked = check_lease_files(arguments, {cli::path_of(arguments.scenario)});
+        !checked)
+        return cli::bad_input(checked.error());
     warn_of_options(arguments, variants.value().front());
 
     cli::Progress progress("lease");

@@ -17,7 +17,7 @@
 namespace lockstep::lease::command {
 namespace {
 
-std::optional<Error> option_of_logs(const LeaseArguments& arguments, bool has_frequencies) {
+Result<void> refuse_options_of_logs(const LeaseArguments& arguments, bool has_frequencies) {
     constexpr std::array<std::string_view, 14> own{
         "--vary", "--budget", "scenario", "--lease", "--renew", "--points", "--seeds",
         "--set",  "--jobs",   "--json",   "--csv",   "--html",  "--plots",  "--verbose"};
@@ -32,7 +32,7 @@ std::optional<Error> option_of_logs(const LeaseArguments& arguments, bool has_fr
                                              {"--seed", "--seeds N"},
                                              {"--span", "--seeds N"}}};
     for (const std::string& option : arguments.given) {
-        if (std::ranges::count(own, option) > 0) continue;
+        if (std::ranges::contains(own, option)) continue;
         if (has_frequencies && std::ranges::contains(of_a_month, option)) continue;
         if (option == "--want" || option == "--loss-cost")
             return cli::error_of(fmt::format(
@@ -48,7 +48,7 @@ std::optional<Error> option_of_logs(const LeaseArguments& arguments, bool has_fr
                 ? fmt::format("with a scenario, type {}", advice->second)
                 : fmt::format("leave out {}, or leave out {}", option, arguments.scenario)));
     }
-    return std::nullopt;
+    return {};
 }
 
 Result<SweepAxes> axes_of_sweep(const LeaseArguments& arguments) {
@@ -100,8 +100,10 @@ Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments,
         return cli::error_of(fmt::format(
             "{0} is no scenario; to read it as a log, type --pauses {0}", arguments.scenario));
     if (!loaded) return loaded;
-    if (auto error = option_of_logs(arguments, scenario::has_frequencies(loaded.value())))
-        return *std::move(error);
+    if (const auto done =
+            refuse_options_of_logs(arguments, scenario::has_frequencies(loaded.value()));
+        !done)
+        return done.error();
     return loaded;
 }
 
@@ -168,7 +170,7 @@ Result<Variant> variant_of(const LeaseArguments& arguments, const Sets& sets,
 }  // namespace
 
 bool has_typed(const LeaseArguments& arguments, std::string_view option) {
-    return std::ranges::count(arguments.given, option) > 0;
+    return std::ranges::contains(arguments.given, option);
 }
 
 bool is_replaced_by_renew(const LeaseArguments& arguments, const std::string& set) {

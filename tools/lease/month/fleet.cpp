@@ -102,7 +102,7 @@ std::string take_lengths(const Scenario& scenario, std::vector<Hazard>& hazards)
         });
         if (choice.key == "lease.ttl") continue;
         if (hazard == hazards.end() || choice.values.size() != 1 ||
-            scenario::parse(choice.values.front(), hazard->length))
+            !scenario::parse(choice.values.front(), hazard->length))
             return fmt::format(
                 "each seed draws {}, but a fleet has one value. Set it, or compare values with "
                 "--vary",

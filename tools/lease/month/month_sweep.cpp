@@ -259,8 +259,8 @@ Result<ScenarioSweep> sweep_month(const SweepRequest& request, const MonthQuesti
     for (auto [given, variant] : std::views::zip(request.variants, fault_free.variants)) {
         auto fleet = fleet_of(given.scenario);
         if (!fleet) return fleet.error();
-        if (auto error = unmeasurable_target(fleet.value(), question.wants))
-            return *std::move(error);
+        if (const auto status = check_targets(fleet.value(), question.wants); !status)
+            return status.error();
         variant.scenario = fleet.value().fault_free;
         faulty = std::max(faulty, fleet.value().faulty);
         groups.push_back({&given.scenario, std::move(fleet).value()});

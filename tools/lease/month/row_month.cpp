@@ -132,7 +132,7 @@ void RowEstimator::add_wishes(Wishes& wishes) const {
     }
 }
 
-std::optional<Error> unmeasurable_target(const Fleet& fleet, const std::vector<Want>& wants) {
+Result<void> check_targets(const Fleet& fleet, const std::vector<Want>& wants) {
     const bool has_takeovers = fleet.fault_free.cluster.clients > 1 &&
                                std::ranges::any_of(fleet.hazards, [](const Hazard& one) {
                                    return one.hits_one_worker && one.is_crash();
@@ -150,7 +150,7 @@ std::optional<Error> unmeasurable_target(const Fleet& fleet, const std::vector<W
                               "crash takeover mean, p50 or p99, renewals, or pause survived"),
             {}};
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace lockstep::lease::month

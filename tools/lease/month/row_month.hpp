@@ -34,6 +34,6 @@ struct RowEstimator {
 };
 
 /// Refuses the first target that the month of this fleet has no figure for.
-std::optional<Error> unmeasurable_target(const Fleet& fleet, const std::vector<Want>& wants);
+Result<void> check_targets(const Fleet& fleet, const std::vector<Want>& wants);
 
 }  // namespace lockstep::lease::month

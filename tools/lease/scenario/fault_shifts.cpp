@@ -47,7 +47,7 @@ constexpr const char* key_of_cluster_loss = "service_settings.lost_at";
 std::optional<Duration> cluster_loss(const Scenario& pinned) {
     Duration at;
     if (harness::find_service(pinned.service)->built_in_as != "lockstepd" ||
-        scenario::parse(scenario::value_of(pinned, key_of_cluster_loss).value_or(""), at) ||
+        !scenario::parse(scenario::value_of(pinned, key_of_cluster_loss).value_or(""), at) ||
         at.ns <= 0)
         return std::nullopt;
     return at;

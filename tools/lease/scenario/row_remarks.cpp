@@ -78,7 +78,7 @@ std::vector<std::string> row_remarks(const ScenarioSweep& sweep, const LeaseRow&
     for (const auto& [key, remark] : {std::pair{"lease.hold_max", about_hold_limit(settings)},
                                       {"lease.lock_delay", about_lock_delay(lock_delay, row)}})
         remarks.push_back(
-            std::ranges::count(sweep.scenario_of(row).draws, key, &scenario::Choice::key) > 0
+            std::ranges::contains(sweep.scenario_of(row).draws, key, &scenario::Choice::key)
                 ? fmt::format("The seeds draw {}, which can matter more than the lease", key)
                 : remark);
     const Duration lease = row.setting.lease;

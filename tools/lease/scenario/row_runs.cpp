@@ -18,7 +18,7 @@ std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed)
     // A saved failing run (a repro) always stores a renewal interval, even if the original scenario
     // set none. So treat the default value, a third of the lease, as not set.
     if (scenario.repro && scenario.lease.renew_every == scenario.lease.ttl.max / 3) return {};
-    if (std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) == 0)
+    if (!std::ranges::contains(scenario.draws, "lease.renew_every", &scenario::Choice::key))
         return scenario.lease.renew_every;
     std::vector<std::string> notes;
     return scenario::choose(scenario, seed, notes).lease.renew_every;

@@ -46,7 +46,7 @@ bool can_lose_leases(const ScenarioSweep& sweep) {
         for (const auto& [name, fault] : row.tally.faults()) {
             const auto kind = sim::fault_kind(name);
             if (kind && fault.started > 0 &&
-                std::ranges::count(std::array{Pause, Cut, Loss, Delay}, sim::effect_of(*kind)) > 0)
+                std::ranges::contains(std::array{Pause, Cut, Loss, Delay}, sim::effect_of(*kind)))
                 return true;
         }
     }
@@ -241,7 +241,7 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
 
 std::optional<Duration> renewal_shown(const LeaseRow& row) {
     if (Duration requested;
-        !row.refusal.empty() && !scenario::parse(row.setting.renewal_value, requested))
+        !row.refusal.empty() && scenario::parse(row.setting.renewal_value, requested))
         return requested.ns > 0 ? std::optional(requested) : std::nullopt;
     return row.client.renewal;
 }

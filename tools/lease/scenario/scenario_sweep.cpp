@@ -43,9 +43,9 @@ harness::Outcome in_terms_of(const Scenario& scenario, harness::Outcome outcome)
 }
 
 /// Each run leaves its losses and takeovers in memory, for the percentiles.
-std::optional<Error> too_many_runs(std::uint64_t seeds, std::uint64_t rows) {
+Result<void> check_number_of_runs(std::uint64_t seeds, std::uint64_t rows) {
     const std::uint64_t most_seeds = 10'000'000 / std::max<std::uint64_t>(rows, 1);
-    if (seeds <= most_seeds) return std::nullopt;
+    if (seeds <= most_seeds) return {};
     return Error{fmt::format("--seeds: found {}; expected at most {} for {} settings, because "
                              "a sweep has at most 10 million runs",
                              seeds, most_seeds, std::max<std::uint64_t>(rows, 1)),
@@ -83,7 +83,7 @@ Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t see
     // If each seed picks its own renewal interval, use the interval of this run.
     // `row.client.renewal` would be wrong, because it was measured with seed 1.
     const bool is_drawn =
-        std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) > 0;
+        std::ranges::contains(scenario.draws, "lease.renew_every", &scenario::Choice::key);
     const auto renewal =
         is_drawn && run.lease.renew_every ? run.lease.renew_every : row.client.renewal;
     shift_faults(run, seed, renewal.value_or(row.setting.lease));
@@ -105,7 +105,7 @@ const properties::Report* broken_promise(const harness::Outcome& outcome) {
         if (harness::result_of(id, outcome) != harness::PromiseResult::Broken) continue;
         for (const properties::Report& report : outcome.reports)
             if (report.verdict == properties::Verdict::Violated &&
-                std::ranges::count(properties::named_promise(id).parts, report.id) > 0)
+                std::ranges::contains(properties::named_promise(id).parts, report.id))
                 return &report;
     }
     return nullptr;
@@ -144,7 +144,8 @@ Result<SweepRuns> plan_sweep(const SweepRequest& request, std::uint64_t seeds) {
             row.variant_name = variant.name;
         }
     }
-    if (auto error = too_many_runs(seeds, sweep.rows.size())) return *std::move(error);
+    if (const auto done = check_number_of_runs(seeds, sweep.rows.size()); !done)
+        return done.error();
     // A user's service may crash, so even these single runs get worker processes.
     const std::vector<LeaseRow*> rows = accepted_rows(sweep);
     sweep.exploration = harness::run_jobs<ClientTimes>(

@@ -50,7 +50,7 @@ std::string refusal_of_client_go(const Scenario& pinned) {
     for (const auto& [key, time] : {std::pair{"service_settings.renew_deadline", &setting.deadline},
                                     {"service_settings.retry_period", &setting.renew_every}})
         if (Duration given;
-            !scenario::parse(scenario::value_of(pinned, key).value_or(""), given) && given.ns > 0)
+            scenario::parse(scenario::value_of(pinned, key).value_or(""), given) && given.ns > 0)
             *time = given;
     return why_refused(systems::kubernetes, setting);
 }
@@ -66,7 +66,7 @@ public:
           // same seeds, so one invalid seed rules out the row.
           seeds_to_check_(std::ranges::any_of(scenario.draws, draws_client_times) ? seeds : 1) {}
 
-    std::optional<Error> objection() const {
+    Result<void> check() const {
         if (!harness::engine_of(service_.name).has_workers)
             return Error{
                 "the adversary has no workers whose lease could expire; try the scenario "
@@ -77,7 +77,7 @@ public:
                 fmt::format("the service {} has no lease; choose another with --set service=raft",
                             service_.name),
                 {}};
-        return objection_to_renewal();
+        return check_renewal();
     }
 
     PlannedRows rows() {
@@ -114,12 +114,12 @@ private:
                 scenario::text_of(*renewal)};
     }
 
-    std::optional<Error> objection_to_renewal() const {
-        if (!axes_.never_renews && axes_.renew.kind == Choice::Kind::Unset) return std::nullopt;
+    Result<void> check_renewal() const {
+        if (!axes_.never_renews && axes_.renew.kind == Choice::Kind::Unset) return {};
         const Duration lease = scenario_.lease.ttl.min;
         const RowSetting setting = setting_of(lease, lease / 4);
         const Scenario tried = with_setting(scenario_, 1, setting);
-        if (axes_.never_renews && (service_.built_in_as.empty() || harness::check_service(tried)))
+        if (axes_.never_renews && (service_.built_in_as.empty() || !harness::check_service(tried)))
             return Error{fmt::format("--renew never: the client of {} always renews; for one that "
                                      "need not, use a scenario with service = \"redis\"",
                                      service_.name),
@@ -128,7 +128,7 @@ private:
             if (unused.key == setting.renewal_key)
                 return Error{fmt::format("--renew would have no effect, because {}", unused.why),
                              {}};
-        return std::nullopt;
+        return {};
     }
 
     std::string refusal_of(const RowSetting& setting) const {
@@ -140,7 +140,7 @@ private:
                                system_->title, setting.lease < nearest ? "below" : "above",
                                span_text(nearest));
         }
-        if (Duration renewal; !scenario::parse(setting.renewal_value, renewal) && renewal.ns <= 0)
+        if (Duration renewal; scenario::parse(setting.renewal_value, renewal) && renewal.ns <= 0)
             return "with this lease, --renew leaves no time between two renewals";
         for (std::uint64_t seed = 1; seed <= seeds_to_check_; ++seed)
             if (std::string why = refusal_of_run(with_setting(scenario_, seed, setting));
@@ -150,9 +150,9 @@ private:
     }
 
     std::string refusal_of_run(const Scenario& pinned) const {
-        auto objection = scenario::check_pinned(pinned);
-        if (!objection) objection = harness::check_service(pinned);
-        if (objection) return objection->key + ": " + objection->message;
+        auto checked = scenario::check_pinned(pinned);
+        if (checked) checked = harness::check_service(pinned);
+        if (!checked) return checked.error().key + ": " + checked.error().message;
         return system_ == &systems::kubernetes ? refusal_of_client_go(pinned) : "";
     }
 
@@ -265,7 +265,7 @@ std::vector<Duration> SweepAxes::leases() const {
 Result<PlannedRows> plan_rows(const Scenario& scenario, const SweepAxes& axes,
                               std::uint64_t seeds) {
     RowPlanner planner(scenario, axes, seeds);
-    if (auto error = planner.objection()) return *std::move(error);
+    if (const auto checked = planner.check(); !checked) return checked.error();
     PlannedRows planned = planner.rows();
     if (std::ranges::any_of(planned.rows, &std::string::empty, &PlannedRow::refusal))
         return planned;

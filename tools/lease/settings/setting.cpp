@@ -174,11 +174,11 @@ Result<Choice> parse_choice(std::string_view option, std::string_view text) {
     const Error no = refused(option, text,
                              "length, a range, a list or a share of the lease; write 15s, "
                              "2s..120s, 15s,20s,26s, lease/3, lease*0.8, lease-30s or lease+5s");
-    if (text.find(',') != std::string_view::npos) return parse_list(option, text);
+    if (text.contains(',')) return parse_list(option, text);
     if (!text.starts_with("lease")) {
         const std::size_t dots = text.find("..");
         const auto low = parse_length(option, text.substr(0, dots));
-        if (!low || text.find("...") != text.npos) return no;
+        if (!low || text.contains("...")) return no;
         choice.kind = Choice::Kind::Fixed;
         choice.low = choice.high = low.value();
         if (dots == std::string_view::npos) return choice;
@@ -412,7 +412,7 @@ std::vector<Setting> grid(const Choices& choices, std::size_t points, std::strin
                     // The deadline may have been cut, or the system may be that of --emit.
                     if (tried && base.requests_hang) tried = in_partitions(tried.value());
                     if (!tried && why.empty()) why = tried.error().message;
-                    if (tried && std::ranges::find(settings, tried.value()) == settings.end())
+                    if (tried && !std::ranges::contains(settings, tried.value()))
                         settings.push_back(tried.value());
                 }
     return settings;
@@ -420,7 +420,7 @@ std::vector<Setting> grid(const Choices& choices, std::size_t points, std::strin
 
 /// Refuses a listed value with which no setting is possible. A user who lists values expects
 /// results for each of them.
-std::optional<Error> refuse_impossible(const Choices& choices) {
+Result<void> refuse_impossible(const Choices& choices) {
     constexpr std::array<std::pair<std::string_view, Choice Choices::*>, 4> all{
         {{"--lease", &Choices::lease},
          {"--renew", &Choices::renew},
@@ -436,7 +436,7 @@ std::optional<Error> refuse_impossible(const Choices& choices) {
                     fmt::format("{}: {} is impossible: {}", option, text::span_text(value), why),
                     "", 0, 0};
         }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
@@ -449,7 +449,7 @@ Result<std::vector<Setting>> settings_of(const Choices& choices) {
             "found more than two ranges or lists; expected at most two in --lease, --renew, "
             "--deadline and --lock-delay. The default of --lease can be a range, too",
             "", 0, 0};
-    if (const auto error = refuse_impossible(choices)) return *error;
+    if (const auto checked = refuse_impossible(choices); !checked) return checked.error();
     std::string why;
     std::vector<Setting> settings;
     if (ranges < 2) {

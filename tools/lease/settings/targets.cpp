@@ -76,7 +76,7 @@ std::optional<double> bound_of(std::string_view text, const Metric& metric) {
         std::string tight(text);
         std::erase(tight, ' ');
         Ppm share;
-        if (scenario::parse(tight, share)) return std::nullopt;
+        if (!scenario::parse(tight, share)) return std::nullopt;
         return static_cast<double>(share.value) / 1e6;
     }
     if (metric.unit == "a second") return rest.empty() ? number : std::nullopt;

@@ -46,7 +46,7 @@ void hand_over() {
     if (script.empty() || ::getpid() != start().process) return;
     std::string option = "--rest";
     std::vector<char*> words{script.data(), option.data()};
-    words.insert(words.end(), start().words.begin(), start().words.end());
+    words.append_range(start().words);
     words.push_back(nullptr);
     ::execv(script.c_str(), words.data());
     std::perror(script.c_str());

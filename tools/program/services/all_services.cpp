@@ -6,7 +6,7 @@
 #include "tools/adversary/adversary_engine.hpp"
 
 void lockstep::program::add_all_services() {
-    add_models();
-    harness::add_built_in(lockstepd_entry());
-    add_adversary();
+    models::add_models();
+    harness::add_built_in(services::lockstepd_entry());
+    adversary::add_adversary();
 }

@@ -29,7 +29,10 @@ Contrast contrast_from(const scenario::Setting& key) {
 /// Returns what was expected in place of the key or its value.
 std::optional<std::string> set_in_claim(Claim& claim, const scenario::Setting& key) {
     const auto& [name, shape, value] = key.field;
-    if (name == "claim.number") return scenario::parse(value, claim.number);
+    if (name == "claim.number") {
+        const auto parsed = scenario::parse(value, claim.number);
+        return parsed ? std::nullopt : std::optional(parsed.error());
+    }
     if (name == "claim.label" || name == "claim.note") {
         (name == "claim.label" ? claim.label : claim.note) = value;
         return std::nullopt;
@@ -43,7 +46,7 @@ std::optional<std::string> set_in_claim(Claim& claim, const scenario::Setting& k
         claim.figures = key.words;
         const std::vector<std::string> known = contrast_figure_names();
         const auto is_known = [&](const std::string& word) {
-            return std::ranges::count(known, word) > 0;
+            return std::ranges::contains(known, word);
         };
         if (shape == scenario::Shape::List && std::ranges::all_of(key.words, is_known))
             return std::nullopt;

@@ -13,6 +13,8 @@
 /// The commands that examine single runs, and those that look things up.
 namespace lockstep::repro::command {
 
+using harness::ExitCode;
+
 void add_run(cli::CommandLine& line);
 void add_shrink(cli::CommandLine& line);
 void add_replay(cli::CommandLine& line);

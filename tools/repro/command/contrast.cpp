@@ -104,7 +104,7 @@ Result<std::vector<ContrastRun>> load_contrasts(const Claim& claim,
     std::vector<ContrastRun> runs;
     if (claim.contrasts.empty()) return runs;
     std::vector<Contrast> all{{claim.label.empty() ? "the run above" : claim.label, "", {}}};
-    all.insert(all.end(), claim.contrasts.begin(), claim.contrasts.end());
+    all.append_range(claim.contrasts);
     for (const Contrast& one : all) {
         auto loaded =
             harness::load_scenario(one.scenario.empty() ? own_scenario : one.scenario, one.sets);

@@ -37,7 +37,7 @@ using Align = Table::Align;
 std::string first_paragraph_of(const harness::CatalogueFile& file) {
     const std::string story = scenario::story_in(file.text);
     std::string line(story.substr(0, story.find("\n\n")));
-    std::replace(line.begin(), line.end(), '\n', ' ');
+    std::ranges::replace(line, '\n', ' ');
     return text::printable(line);
 }
 
@@ -109,7 +109,7 @@ Result<std::string> promises_text(const Paint& paint) {
 std::string keys_text(const world::ServiceFace& face) {
     std::vector<std::string> keys;
     for (const std::string& key : face.keys.value_or(std::vector<std::string>()))
-        keys.push_back(key.find('.') == std::string::npos ? "all of [" + key + "]" : key);
+        keys.push_back(!key.contains('.') ? "all of [" + key + "]" : key);
     for (const world::KeyAlias& alias : face.aliases)
         keys.push_back(fmt::format("{} (as {})", alias.key, alias.setting));
     return joined(keys);

@@ -22,9 +22,8 @@ std::string scenarios_about(PropertyId id, const std::vector<scenario::Scenario>
     std::string demand;
     std::string expect;
     for (const auto& scenario : catalogue) {
-        const auto shares =
-            std::any_of(scenario.minimum_share.begin(), scenario.minimum_share.end(),
-                        [&](const auto& share) { return share.first == code; });
+        const auto shares = std::ranges::any_of(
+            scenario.minimum_share, [&](const auto& share) { return share.first == code; });
         if (shares) demand += fmt::format("{}{}", demand.empty() ? "" : ", ", scenario.name);
         for (const auto& expected : scenario.expect) {
             if (expected.violated != code) continue;

@@ -55,20 +55,20 @@ const properties::Violation* violation_of(const Outcome& outcome,
     return found;
 }
 
-std::optional<Error> out_of_bounds(const PinpointArguments& arguments) {
+Result<void> check_bounds(const PinpointArguments& arguments) {
     if (arguments.points < 2 || arguments.points > 1'000)
         return cli::error_of(
             fmt::format("--points: found {}; expected 2 to 1000", arguments.points));
     if (arguments.runs < 1 || arguments.runs > 1'000'000)
         return cli::error_of(
             fmt::format("--runs: found {}; expected 1 to 1000000", arguments.runs));
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
 
 ExitCode pinpoint(const PinpointArguments& arguments) {
-    if (const auto error = out_of_bounds(arguments)) return cli::bad_input(*error);
+    if (const auto done = check_bounds(arguments); !done) return cli::bad_input(done.error());
     const std::vector<std::string> names{arguments.scenario};
     const auto loaded =
         cli::load_scenario(arguments.scenario, {names, arguments.sets, {}, arguments.sets_from});
@@ -80,7 +80,7 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
         cli::seed_for(scenario, arguments.seed.value_or(1), arguments.seed_given);
 
     cli::OutputFile html("--html", arguments.html);
-    if (const auto error = html.check()) return cli::bad_input(*error);
+    if (const auto checked = html.check(); !checked) return cli::bad_input(checked.error());
     cli::warn_of_unused({&scenario, 1}, arguments.sets,
                         html.is_standard_output() ? stderr : stdout);
     const harness::StopSignals signals;

@@ -304,8 +304,8 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (!loaded) return cli::bad_input(loaded.error());
     const Repro& repro = loaded.value();
     cli::OutputFile events("--events", arguments.events);
-    if (const auto error = cli::check_outputs({&events}, {arguments.against}))
-        return cli::bad_input(*error);
+    if (const auto checked = cli::check_outputs({&events}, {arguments.against}); !checked)
+        return cli::bad_input(checked.error());
     cli::warn_of_unused({&repro.scenario, 1}, arguments.sets,
                         events.is_standard_output() ? stderr : stdout);
     const harness::StopSignals signals;

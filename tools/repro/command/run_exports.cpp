@@ -14,13 +14,13 @@ Result<Exports> Exports::open(const RunArguments& arguments) {
     exports[Export::Perfetto] = {"--perfetto", arguments.perfetto};
     std::vector<const cli::OutputFile*> all;
     for (const cli::OutputFile& file : exports.files_) all.push_back(&file);
-    if (auto error = cli::check_outputs(all)) return *error;
+    if (const auto checked = cli::check_outputs(all); !checked) return checked.error();
     return exports;
 }
 
 bool Exports::take_standard_output() const {
-    return std::any_of(files_.begin(), files_.end(),
-                       [](const cli::OutputFile& file) { return file.is_standard_output(); });
+    return std::ranges::any_of(
+        files_, [](const cli::OutputFile& file) { return file.is_standard_output(); });
 }
 
 bool Exports::close() {

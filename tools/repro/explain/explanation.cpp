@@ -58,7 +58,7 @@ void tell_family(Telling& t) {
             return tell_timing(t);
         case Topic::Effort:
             return tell_effort(t);
-        case Topic::Objection:
+        case Topic::OwnReport:
             return tell_objection(t);
     }
 }
@@ -87,7 +87,7 @@ private:
     }
     bool ours(sim::ProcessId process) const {
         const auto& all = t_.focus.processes;
-        return std::find(all.begin(), all.end(), process) != all.end();
+        return std::ranges::contains(all, process);
     }
     bool is_server(sim::ProcessId process) const {
         const auto& kinds = t_.log.outcome().process_kinds;
@@ -243,7 +243,7 @@ void put_deadlines_first(Telling& t, std::vector<Place>& shown) {
 /// step names the next holder.
 void name_next_holders(Telling& t, const std::vector<Place>& shown) {
     const auto is_shown = [&](Place place) {
-        return place == t.at || std::ranges::count(shown, place) > 0;
+        return place == t.at || std::ranges::contains(shown, place);
     };
     const auto& holds = t.log.holds();
     for (auto hold = holds.begin(); hold != holds.end(); ++hold) {
@@ -473,7 +473,7 @@ Explanation tell_events(const harness::Outcome& outcome, const scenario::Resolve
     auto shown = shown_steps(t);
     if (!is_complete)
         for (const std::vector<Place>& more : {tell_delays(t), tell_decisions(t)})
-            shown.insert(shown.end(), more.begin(), more.end());
+            shown.append_range(more);
     std::sort(shown.begin(), shown.end());
     shown.erase(std::unique(shown.begin(), shown.end()), shown.end());
     for (auto& [place, step] : t.steps)

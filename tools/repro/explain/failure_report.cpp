@@ -80,8 +80,7 @@ std::string settings_text(std::vector<std::string> settings, bool lists_all) {
 
 std::string changes_text(const FailureFacts& facts) {
     std::vector<std::string> changes = facts.changed;
-    if (facts.lists_all_changes)
-        changes.insert(changes.end(), facts.minor_changes.begin(), facts.minor_changes.end());
+    if (facts.lists_all_changes) changes.append_range(facts.minor_changes);
     return settings_text(changes, facts.lists_all_changes);
 }
 

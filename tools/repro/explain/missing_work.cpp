@@ -206,7 +206,7 @@ private:
             if (fault.from <= middle(phase) && fault.to > middle(phase) &&
                 fault.fault < t_.settings.plan.size() &&
                 sim::traits_of(t_.settings.plan[fault.fault].kind).hinders != sim::Hinders::Never &&
-                std::ranges::count(whom, fault.process) > 0)
+                std::ranges::contains(whom, fault.process))
                 found = &fault;
         return found;
     }

@@ -277,16 +277,16 @@ public:
     }
     std::string operator()(const sim::ProcessStopped& e) const {
         const auto& downs = log_.downs();
-        const auto down = std::find_if(downs.begin(), downs.end(),
-                                       [&](const SpanTale& d) { return d.from == place_; });
+        const auto down =
+            std::ranges::find_if(downs, [&](const SpanTale& d) { return d.from == place_; });
         return fmt::format(
             "{}{}", e.how == sim::CrashKind::Power ? "loses power" : "is killed",
             down != downs.end() ? " and is down " + words_.lasting(down->from, down->to) : "");
     }
     std::string operator()(const sim::Paused& e) const {
         const auto& pauses = log_.pauses();
-        const auto pause = std::find_if(pauses.begin(), pauses.end(),
-                                        [&](const PauseTale& p) { return p.from == place_; });
+        const auto pause =
+            std::ranges::find_if(pauses, [&](const PauseTale& p) { return p.from == place_; });
         std::string text = e.strand == 0 ? "is paused " : "is partly stalled ";
         if (pause != pauses.end()) text += words_.lasting(pause->from, pause->to);
         if (e.clock == sim::ClockMode::Frozen) text += ", and its clock stops";

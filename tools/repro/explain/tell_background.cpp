@@ -18,7 +18,7 @@ constexpr std::size_t most_delays = 4;
 constexpr std::size_t most_decisions = 3;
 
 bool is_in_focus(const Telling& t, sim::ProcessId process) {
-    return std::ranges::count(t.focus.processes, process) > 0;
+    return std::ranges::contains(t.focus.processes, process);
 }
 
 /// After a delay, the servers may need an election, and another one if that fails.

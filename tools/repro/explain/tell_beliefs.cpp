@@ -139,10 +139,9 @@ private:
     }
 
     void granted_twice() {
-        const bool failover = std::any_of(
-            log_.leaders().begin(), log_.leaders().end(), [&](const LeaderTale& leader) {
-                return older_.granted < leader.from && leader.from < newer_.granted;
-            });
+        const bool failover = std::ranges::any_of(log_.leaders(), [&](const LeaderTale& leader) {
+            return older_.granted < leader.from && leader.from < newer_.granted;
+        });
         t_.elections(older_.granted, t_.at, Rank::Linked);
         t_.pivot = fmt::format("{} was granted to {} although nothing had ended {}'s grant.",
                                lock(), newer(), older());

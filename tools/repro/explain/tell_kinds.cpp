@@ -142,9 +142,10 @@ void tell_needless_snapshot(Telling& t) {
     t.step(compacted, Rank::Needed);
     show_last_message(t, sent->peer, t.log.process(t.at));
     if (compacted == nowhere) return;
-    add_fact(t, fmt::format("{} had compacted its log at {}. It should keep up to {} entries for "
-                            "followers that are behind.",
-                            t.words.who(t.at), t.words.when(compacted), t.settings.tail_entries));
+    add_fact(t,
+             fmt::format("{} had compacted its log at {}. It should keep up to {} entries for "
+                         "followers that are behind.",
+                         t.words.who(t.at), t.words.when(compacted), t.settings.raft.tail_entries));
 }
 
 void tell_queued_rewrites(Telling& t) {

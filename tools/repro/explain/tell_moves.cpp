@@ -68,7 +68,7 @@ Explanation tell_moves(const harness::Outcome& outcome, const scenario::Resolved
     std::vector<MoveNote> notes = notes_until(outcome, violation.at);
     // The judge's last note has what it knows about the cause.
     std::string facts;
-    if (!notes.empty() && notes.back().kind == NoteKind::AuditViolation) {
+    if (!notes.empty() && notes.back().kind == NoteKind::Objection) {
         facts = std::move(notes.back().step.text);
         notes.pop_back();
     }
@@ -154,7 +154,7 @@ void add_faults_of_moves(Explanation& told, const harness::Outcome& outcome,
     const std::vector<scenario::Move> moves = adversary::moves_of(settings);
     std::vector<std::string> faults;
     for (const auto& [kind, text] : words)
-        if (std::ranges::count(moves, kind, &scenario::Move::kind) > 0) faults.emplace_back(text);
+        if (std::ranges::contains(moves, kind, &scenario::Move::kind)) faults.emplace_back(text);
     if (!faults.empty())
         return add_sentence(told.cause,
                             fmt::format("{} {}.", is_minimal ? "It needs" : "Its moves include",

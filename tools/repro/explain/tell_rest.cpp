@@ -29,8 +29,8 @@ bool blame_timers(Telling& t, const HoldTale& hold) {
     const Place wanted = last_wanted(*session, t.at);
     const Duration least = stretch(session->ttl, t.settings.drift_bound);
     if (t.log.time(t.at) - t.log.time(wanted) < least) return false;
-    const bool proposed = std::any_of(session->proposals.begin(), session->proposals.end(),
-                                      [&](const ProposalTale& p) { return p.at < t.at; });
+    const bool proposed =
+        std::ranges::any_of(session->proposals, [&](const ProposalTale& p) { return p.at < t.at; });
     if (proposed) return false;
     // The server that led when the lease expired should have ended the session.
     const LeaderTale* leader = t.log.leader_at(t.log.last_by(t.log.time(wanted) + least));

@@ -12,9 +12,9 @@ namespace lockstep::repro {
 namespace {
 
 bool elected_between(const Telling& t, Place from, Place to) {
-    return std::any_of(
-        t.log.leaders().begin(), t.log.leaders().end(),
-        [&](const LeaderTale& leader) { return from < leader.from && leader.from < to; });
+    return std::ranges::any_of(t.log.leaders(), [&](const LeaderTale& leader) {
+        return from < leader.from && leader.from < to;
+    });
 }
 
 /// Returns where the process last stopped between the two places, or `nowhere`.
@@ -109,7 +109,7 @@ void server_history(Telling& t, const std::vector<sim::ProcessId>& servers, Plac
     t.troubles(servers, from, t.at, Rank::Linked);
     for (Place place = from; place < t.at; ++place) {
         const sim::ProcessId process = t.log.process(place);
-        if (std::find(servers.begin(), servers.end(), process) == servers.end()) continue;
+        if (!std::ranges::contains(servers, process)) continue;
         if (t.log.event<events::Truncated>(place) != nullptr ||
             t.log.event<events::TornTailCut>(place) != nullptr)
             t.step(place, Rank::Linked);

@@ -47,7 +47,7 @@ void show_election(Telling& t, const LeaderTale& old, const LeaderTale& successo
     Place decisive = vote;
     for (const auto& [place, step] : t.steps)
         if (old.from < place && place < vote && step.rank >= Rank::Linked &&
-            std::ranges::count(servers, t.log.process(place)) > 0 &&
+            std::ranges::contains(servers, t.log.process(place)) &&
             (t.log.world_event<sim::FaultStarted>(place) != nullptr ||
              t.log.world_event<sim::ProcessStopped>(place) != nullptr ||
              t.log.world_event<sim::Paused>(place) != nullptr))

@@ -48,7 +48,7 @@ Place last_misreading(const Chronicle& log, const Explanation& out, sim::Process
     std::pair<int, Place> best(0, nowhere);
     for (Place place = 0; place < log.size() && log.time(place) <= out.at; ++place) {
         const auto* note = std::get_if<harness::MessageLine>(&log.at(place).what);
-        if (note != nullptr && note->note == world::NoteKind::AuditViolation)
+        if (note != nullptr && note->note == world::NoteKind::Objection)
             best = std::max(best, {1, place});
         if (note != nullptr && note->note == world::NoteKind::Misreading)
             best = std::max(best, {log.process(place) == process ? 3 : 2, place});

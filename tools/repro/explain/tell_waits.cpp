@@ -22,7 +22,7 @@ Place last_request(const Telling& t) {
         if (requested == nullptr ||
             (!t.focus.locks.empty() && !t.focus.locks.contains(requested->lock)))
             continue;
-        if (named.empty() || std::ranges::count(named, t.log.process(place)) > 0) return place;
+        if (named.empty() || std::ranges::contains(named, t.log.process(place))) return place;
     }
     return nowhere;
 }

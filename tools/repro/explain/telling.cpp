@@ -52,7 +52,7 @@ void Telling::decide(Place place, std::string text) {
 void Telling::about(sim::ProcessId process) {
     if (!process) return;
     auto& all = focus.processes;
-    if (std::find(all.begin(), all.end(), process) == all.end()) all.push_back(process);
+    if (!std::ranges::contains(all, process)) all.push_back(process);
 }
 
 void Telling::about(const HoldTale& hold) {
@@ -64,9 +64,7 @@ void Telling::about(const HoldTale& hold) {
 
 void Telling::troubles(const std::vector<sim::ProcessId>& whom, Place from, Place to, Rank rank) {
     if (from == nowhere) return;
-    const auto meant = [&](sim::ProcessId process) {
-        return std::find(whom.begin(), whom.end(), process) != whom.end();
-    };
+    const auto meant = [&](sim::ProcessId process) { return std::ranges::contains(whom, process); };
     for (const PauseTale& pause : log.pauses())
         if (meant(pause.process) && pause.from <= to && from <= pause.to) {
             step(pause.from, rank);

@@ -33,7 +33,7 @@ public:
         for (std::size_t i = position_ + 1; i < parts.end; ++i) {
             Fault part = changed;
             part.aim = scenario.faults[i].aim;
-            if (std::ranges::count(part.peers, "!" + changed.aim.name) == 0)
+            if (!std::ranges::contains(part.peers, "!" + changed.aim.name))
                 std::ranges::replace(part.peers, "!" + part.aim.name, "!" + changed.aim.name);
             scenario.faults[i] = std::move(part);
         }

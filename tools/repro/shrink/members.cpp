@@ -95,7 +95,7 @@ bool names_lost_zone(const Scenario& scenario, const sim::Fault& fault) {
             if (name == fmt::format("zone-{}", z)) return false;
         return true;
     };
-    return lost(fault.aim.name) || std::any_of(fault.peers.begin(), fault.peers.end(), lost);
+    return lost(fault.aim.name) || std::ranges::any_of(fault.peers, lost);
 }
 
 std::vector<std::uint32_t> first_positions(std::size_t count) {
@@ -253,8 +253,7 @@ void with_shorter_horizon(Candidates& to) {
                  fmt::format("faults for {}", sim::to_string(Duration{ns})));
     if (origin.faults.size() < 2) return;
     const auto earlier = [](const sim::Fault& a, const sim::Fault& b) { return a.start < b.start; };
-    const Duration first =
-        std::min_element(origin.faults.begin(), origin.faults.end(), earlier)->start;
+    const Duration first = std::ranges::min_element(origin.faults, earlier)->start;
     for (const std::int64_t ns : smaller(first.ns, 0)) {
         Scenario changed = origin;
         const Duration by = first - Duration{ns};

@@ -387,7 +387,7 @@ void Shrinker::forget_other_expectations() {
     const harness::Outcome outcome = run(true);
     Scenario fewer = current_;
     std::erase_if(fewer.expect, [&](const scenario::Expectation& expected) {
-        return std::none_of(outcome.reports.begin(), outcome.reports.end(), [&](const auto& r) {
+        return std::ranges::none_of(outcome.reports, [&](const auto& r) {
             return properties::code_of(r.id) == expected.violated &&
                    r.verdict == properties::Verdict::Violated;
         });

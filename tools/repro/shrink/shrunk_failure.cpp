@@ -198,16 +198,16 @@ std::string repro_name(const std::string& scenario, const Fingerprint& why, std:
                        id.substr(0, id.find('/')), seed);
 }
 
-std::optional<Error> check_repro_place(const std::string& directory, const std::string& name) {
+Result<void> check_repro_place(const std::string& directory, const std::string& name) {
     // Missing folders will be created, so try the first of them.
     fs::path first = fs::path(directory) / (name.empty() ? "repro.toml" : name);
     std::error_code code;
     while (first.has_parent_path() && first.has_relative_path() &&
            !fs::exists(first.parent_path(), code))
         first = first.parent_path();
-    const auto error = posix::check_writable(first);
-    return error ? std::optional(without_repro({error->message, fs::path(directory) / name}))
-                 : std::nullopt;
+    const auto writable = posix::check_writable(first);
+    if (writable) return {};
+    return without_repro({writable.error().message, fs::path(directory) / name});
 }
 
 Result<std::string> keep_repro(const Repro& repro, const std::string& directory,
@@ -228,7 +228,8 @@ Result<std::string> keep_repro_text(const std::string& text, const std::string& 
             if (contents(path) == text) return path.string();
             continue;
         }
-        if (const auto error = posix::write_whole(path, text)) return without_repro(*error);
+        if (const auto done = posix::write_whole(path, text); !done)
+            return without_repro(done.error());
         return path.string();
     }
     return Error{"this folder already contains ten thousand repros with this name; delete some",

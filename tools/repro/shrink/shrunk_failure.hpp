@@ -42,7 +42,7 @@ std::optional<Fingerprint> failure_in(const harness::Outcome& outcome,
 /// Returns the file name for a repro: "chaos-LOCK-3-4711.toml".
 std::string repro_name(const std::string& scenario, const Fingerprint& why, std::uint64_t seed);
 /// Finds out whether keep_repro() could write there, and changes nothing. `name` may be empty.
-std::optional<Error> check_repro_place(const std::string& directory, const std::string& name);
+Result<void> check_repro_place(const std::string& directory, const std::string& name);
 /// Writes the repro to the folder, and creates the folder if necessary. If another repro has this
 /// name, adds a number to the name and overwrites nothing. Returns the path.
 Result<std::string> keep_repro(const Repro& repro, const std::string& directory,

@@ -19,11 +19,11 @@ std::int64_t first_digit(std::int64_t n) {
 }
 
 void add_once(std::vector<std::int64_t>& all, std::int64_t n) {
-    if (std::find(all.begin(), all.end(), n) == all.end()) all.push_back(n);
+    if (!std::ranges::contains(all, n)) all.push_back(n);
 }
 
 bool could_be_written_by_hand(const Scenario& scenario) {
-    return !scenario::check(scenario) && !harness::check_service(scenario);
+    return scenario::check(scenario) && harness::check_service(scenario);
 }
 
 }  // namespace
@@ -53,10 +53,10 @@ bool may_follow(const Scenario& origin, const Scenario& changed) {
         changed.lease.renew_every > changed.lease.ttl.min / 3)
         return false;
     if (could_be_written_by_hand(changed)) return true;
-    if (scenario::check_pinned(changed) || could_be_written_by_hand(origin)) return false;
+    if (!scenario::check_pinned(changed) || could_be_written_by_hand(origin)) return false;
     Scenario repro = changed;
     repro.repro.emplace();
-    return !harness::check_service(repro);
+    return harness::check_service(repro).has_value();
 }
 
 void Candidates::offer(Scenario changed, std::string what, bool removal) {

@@ -122,8 +122,7 @@ void LeaseTracks::on(SimTime at, ProcessId client, const events::DeadlineMoved& 
     deadlines_[{sim::process_of(client), e.session}] = e.deadline;
     // Some services do not report which renewal they answered. Then all renewals count as answered.
     std::vector<Pending>& pending = pending_[e.session];
-    const bool said =
-        std::any_of(pending.begin(), pending.end(), [](const Pending& p) { return p.answered; });
+    const bool said = std::ranges::any_of(pending, [](const Pending& p) { return p.answered; });
     for (const Pending& p : pending)
         if (p.answered || !said) model_.renewals[p.place].heard = at;
     pending.clear();

@@ -88,7 +88,7 @@ constexpr std::array<std::string_view, 25> everyday{
     "renewal-answered", "renewal-received", "renewal-sent",   "write-sent",
     "write-told",
 };
-static_assert(std::is_sorted(everyday.begin(), everyday.end()));
+static_assert(std::ranges::is_sorted(everyday));
 
 /// Events that matter most for a story.
 constexpr std::array<std::string_view, 25> notable{
@@ -118,12 +118,12 @@ constexpr std::array<std::string_view, 25> notable{
     "torn-tail-cut",
     "write-rejected",
 };
-static_assert(std::is_sorted(notable.begin(), notable.end()));
+static_assert(std::ranges::is_sorted(notable));
 
 /// 0: everyday, 2: notable.
 int weight_of(std::string_view kind) {
-    if (std::binary_search(everyday.begin(), everyday.end(), kind)) return 0;
-    return std::binary_search(notable.begin(), notable.end(), kind) ? 2 : 1;
+    if (std::ranges::binary_search(everyday, kind)) return 0;
+    return std::ranges::binary_search(notable, kind) ? 2 : 1;
 }
 
 /// Returns the violation that the page is about, or null.
@@ -323,7 +323,7 @@ private:
                            {"excused", harness::excuse_name(*report.first)},
                            {"text", shortened(report.first->evidence, 1'000)},
                            {"times", report.violations},
-                           {"expected", std::ranges::find(expected, code) != expected.end()}});
+                           {"expected", std::ranges::contains(expected, code)}});
         }
         return all;
     }

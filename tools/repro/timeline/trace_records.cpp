@@ -141,8 +141,7 @@ private:
     TraceRecord& slice(Span time, std::string_view name, const char* category,
                        std::uint32_t process, Family family) {
         std::vector<SimTime>& ends = lanes_[{process, family}];
-        const auto free =
-            std::find_if(ends.begin(), ends.end(), [&](SimTime end) { return end <= time.from; });
+        const auto free = std::ranges::find_if(ends, [&](SimTime end) { return end <= time.from; });
         const auto lane = static_cast<std::uint32_t>(free - ends.begin());
         if (free == ends.end())
             ends.push_back(time.to);

@@ -44,7 +44,7 @@ CheckResult saying(CheckResult::Kind kind, const std::string& text) {
 CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::string> names,
                  const std::string& how) {
     for (const StatedPromise& stated : plan.promises)
-        if (std::ranges::count(names, stated.name) == 0) names.push_back(stated.name);
+        if (!std::ranges::contains(names, stated.name)) names.push_back(stated.name);
     if (std::string open = unchecked_text(unchecked_exclusion(plan, evidence, names));
         !open.empty()) {
         open += how_to_declare_harmless;
@@ -131,7 +131,7 @@ NoLostUpdate::NoLostUpdate() : Promise(tools::testing::no_lost_update) {}
 NoViolation::NoViolation() : Promise(tools::testing::no_violation) {}
 
 Promise operator&&(Promise first, const Promise& second) {
-    first.names_.insert(first.names_.end(), second.names_.begin(), second.names_.end());
+    first.names_.append_range(second.names_);
     return first;
 }
 

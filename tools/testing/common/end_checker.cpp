@@ -64,7 +64,10 @@ void EndChecker::on_begin(Strand& strand) const {
 
 void EndChecker::on_call(Strand& strand) {
     all_blocked_since_.reset();
-    ++calls_, ++strand.turn.calls, ++strand.idle_calls, ++calls_of_.at(worker_of(strand));
+    ++calls_;
+    ++strand.turn.calls;
+    ++strand.idle_calls;
+    ++calls_of_.at(worker_of(strand));
 }
 
 std::uint64_t EndChecker::calls_during(const Strand& turn) const {
@@ -87,7 +90,9 @@ void EndChecker::on_new_call(const Strand& turn) {
 
 void EndChecker::on_turn_ended(const Strand& strand, Actor worker) {
     const std::size_t own = worker_of(strand);
-    ++calls_, ++turns_, ++calls_of_.at(own);
+    ++calls_;
+    ++turns_;
+    ++calls_of_.at(own);
     last_end_ = run_.now();
     has_progress_ = false;
     for (Strand* one : strands_) one->idle_calls = 0;
@@ -160,7 +165,7 @@ bool EndChecker::wants_more_time() {
     if (run_.promises.has_reached_goals() || !run_.would_hear(Rule::Own)) return false;
     const std::uint64_t calls = calls_ - fault_free_since_.value_or(calls_);
     // All strands are also blocked in the moment before one of them wakes up.
-    if (std::ranges::count(strands_, false, &Strand::is_blocked) > 0)
+    if (std::ranges::contains(strands_, false, &Strand::is_blocked))
         all_blocked_since_.reset();
     else if (!all_blocked_since_)
         all_blocked_since_ = run_.now();
@@ -207,7 +212,7 @@ bool EndChecker::is_service(const Strand& strand) const {
     if ((run_.pace.finishers & (1U << (life.worker() % run_.plan.turns.size()))) != 0 ||
         (seen_.finishers & (1U << life.worker())) != 0)
         return false;
-    if (std::ranges::count(life.holds(), true, &Hold::lost) > 0) return false;
+    if (std::ranges::contains(life.holds(), true, &Hold::lost)) return false;
     return life.holds().empty() || life.watches_a_lock() || has_progress_;
 }
 
@@ -250,7 +255,7 @@ bool EndChecker::is_over(Duration settle, bool is_still, bool checks) {
     const auto is_in_turn = [](const Strand* one) { return one->life->is_in_turn(); };
     if (std::ranges::none_of(strands_, is_in_turn)) {
         // A process exits with its tasks, but gives them a moment.
-        if (!has_settled && std::ranges::count(strands_, true, &Strand::is_busy) > 0) return false;
+        if (!has_settled && std::ranges::contains(strands_, true, &Strand::is_busy)) return false;
         has_checked_end_ = true;
         run_.promises.on_end();
         return true;

@@ -40,10 +40,10 @@ enum class Note : std::uint32_t {};
 class Journal {
 public:
     enum class Weight : std::uint8_t {
-        Detail,      ///< told only if an objection names it
-        Lock,        ///< a grant or its end
-        Work,        ///< may explain a broken promise
-        DrawnFault,  ///< a call has failed, or a lock is lost
+        Detail,   ///< told only if a violation names it
+        Lock,     ///< a grant or its end
+        Work,     ///< may explain a broken promise
+        Failure,  ///< a call has failed, or a lock is lost
         Fault,
     };
     using Text = std::function<std::string()>;

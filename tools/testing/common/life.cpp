@@ -24,9 +24,9 @@ Life::~Life() {
 
 void Life::end(bool by_crash) {
     if (std::exchange(is_over_, true)) return;
-    if (by_crash && std::ranges::count(strands_, true, &Strand::is_busy) > 0) {
+    if (by_crash && std::ranges::contains(strands_, true, &Strand::is_busy)) {
         run_.evidence.add(Evidence::FaultMetWork);
-        run_.note(worker_, Journal::Weight::DrawnFault,
+        run_.note(worker_, Journal::Weight::Failure,
                   [] { return std::string("dies in the middle of its turn"); });
     }
     for (Hold* hold : holds_) hold->lost = true, hold->life = nullptr;
@@ -97,7 +97,7 @@ void Life::exit() {
     Strand& strand = *strands_.front();
     strand.runs_on = sim::Fiber::running();
     const auto is_idle = [this] {
-        return std::ranges::count(strands_, true, &Strand::is_busy) == 0;
+        return !std::ranges::contains(strands_, true, &Strand::is_busy);
     };
     if (!is_idle()) await(strand, is_idle, run_.setting.lease);
     has_exited_ = true;

@@ -75,7 +75,7 @@ private:
 void Life::lose(Hold& hold) {
     if (std::exchange(hold.lost, true)) return;
     hold.lost_at = run_.now();
-    hold.loss = run_.note(worker_, Journal::Weight::DrawnFault,
+    hold.loss = run_.note(worker_, Journal::Weight::Failure,
                           [&hold] { return "has lost " + hold.lock->name; });
     run_.mark_as_loss(hold.loss);
     for (const auto& strand : strands_) on_link_fault(*strand);
@@ -120,7 +120,7 @@ void Life::send_releases(Strand& strand) {
         }
         strand.waits_for = nullptr;
         for (Request* write : strand.async_writes) {
-            if (!hold.given_up || std::ranges::count(write->holds, &hold) == 0) continue;
+            if (!hold.given_up || !std::ranges::contains(write->holds, &hold)) continue;
             write->released_early = true;
             write->unanswered = run_.note(worker_, Journal::Weight::Work, [&hold] {
                 return fmt::format("releases {} without waiting for its write", hold.lock->name);
@@ -161,7 +161,7 @@ std::optional<Lock> Life::ask(std::string_view name, std::string_view value,
         if (order != no_token) granted = grant(strand, lock, order, value);
         if (granted && !cancel.stop_requested()) return;
         granted.reset();
-        const Note note = run_.note(worker_, Journal::Weight::DrawnFault,
+        const Note note = run_.note(worker_, Journal::Weight::Failure,
                                     [&lock] { return "does not get " + lock.name; });
         strand.turn.failed_acquire = {&lock, note, &strand};
     });
@@ -177,7 +177,7 @@ bool Life::await_own_grant(Strand& strand, const NamedLock& lock, Duration& limi
     };
     const auto is_in_use = [&] {
         return (own() != nullptr && !own()->lost) ||
-               std::ranges::count(strands_, &lock, &Strand::asks_for) > 0;
+               std::ranges::contains(strands_, &lock, &Strand::asks_for);
     };
     const auto spend = [&](const std::function<bool()>& is_done, Duration most) {
         const Duration began = run_.now();

@@ -50,7 +50,7 @@ Strand::Known& known_of(Strand& strand, const Key& key) {
 }
 
 bool has_lock_of(const Hold& hold, const std::vector<const Hold*>& holds) {
-    return std::ranges::count(holds, hold.lock, &Hold::lock) > 0;
+    return std::ranges::contains(holds, hold.lock, &Hold::lock);
 }
 
 /// A turn may well call after its release, but a task should have been stopped.
@@ -122,7 +122,7 @@ void Life::find_holds(Strand& strand, Request& request) {
     const bool inherits_all = !parents.empty() && !strand.turn.had_lock;
     const bool has_token = find_grant_of_token(request);
     for (const Hold* hold : holds_)
-        if (hold->taker == &strand || inherits_all || std::ranges::count(parents, hold->lock) > 0) {
+        if (hold->taker == &strand || inherits_all || std::ranges::contains(parents, hold->lock)) {
             if (!has_token)
                 request.holds.push_back(hold);
             else if (!has_lock_of(*hold, request.holds))
@@ -151,21 +151,21 @@ bool Life::find_grant_of_token(Request& request) const {
     if (former == former_holds_.rend()) return false;
     request.holds = {*former};
     request.released_early = (*former)->given_up;
-    request.has_old_token = std::ranges::count(holds_, (*former)->lock, &Hold::lock) > 0;
+    request.has_old_token = std::ranges::contains(holds_, (*former)->lock, &Hold::lock);
     return true;
 }
 
 Answer Life::finish(Strand& strand, Request& request) {
     if (!exchange(strand, request)) {
         request.timed_out = true;
-        request.unanswered = run_.note(worker_, Journal::Weight::DrawnFault, [&request] {
+        request.unanswered = run_.note(worker_, Journal::Weight::Failure, [&request] {
             return fmt::format("gets no answer about {} in time", request.name);
         });
         on_link_fault(strand);
         return {.timed_out = true};
     }
     if (request.accepted != true) {
-        run_.note(worker_, Journal::Weight::DrawnFault, [&request] {
+        run_.note(worker_, Journal::Weight::Failure, [&request] {
             return fmt::format("hears that its request about {} is refused", request.name);
         });
         on_link_fault(strand);

@@ -10,7 +10,7 @@
 namespace lockstep {
 
 bool tools::testing::Plan::has(tools::testing::StatedPromise::When when) const {
-    return std::ranges::count(promises, when, &tools::testing::StatedPromise::when) > 0;
+    return std::ranges::contains(promises, when, &tools::testing::StatedPromise::when);
 }
 
 bool tools::testing::Plan::is_harmless(std::string_view request) const {

@@ -228,8 +228,11 @@ std::vector<Note> PromiseChecker::story_before(Note last) const {
         const Journal::Line& line = lines[at - 1];
         bool tells = false;
         const auto is_new = [&] { return told.emplace(line.actor, line.text()).second; };
-        if (line.weight == Weight::DrawnFault && faults < notes_in_a_story / 2 && is_new())
-            tells = true, ++faults, faulty.insert(line.actor);
+        if (line.weight == Weight::Failure && faults < notes_in_a_story / 2 && is_new()) {
+            tells = true;
+            ++faults;
+            faulty.insert(line.actor);
+        }
         if (line.weight == Weight::Work) {
             const bool is_seen =
                 !only_keys || line.key == nullptr || sight_.keys.contains(*line.key);
@@ -246,14 +249,14 @@ std::vector<Note> PromiseChecker::story_before(Note last) const {
 /// Tells the last troubles. Without any, tells the last fault, or else the last work.
 std::string PromiseChecker::troubles_text() const {
     const std::vector<Journal::Line>& lines = journal_.lines();
-    for (const Weight weight : {Weight::DrawnFault, Weight::Fault, Weight::Work}) {
+    for (const Weight weight : {Weight::Failure, Weight::Fault, Weight::Work}) {
         std::vector<std::string> last;
         for (auto at = lines.rbegin(); at != lines.rend() && last.size() < faults_in_a_cause;
              ++at) {
             if (at->weight != weight) continue;
             std::string text = name_of(at->actor) +
                                (weight == Weight::Fault ? " has a fault: " : " ") + at->text();
-            if (std::ranges::count(last, text) == 0) last.insert(last.begin(), std::move(text));
+            if (!std::ranges::contains(last, text)) last.insert(last.begin(), std::move(text));
         }
         if (!last.empty()) return " Before that, " + joined(last, ", and ") + ".";
     }

@@ -12,7 +12,7 @@ namespace {
 /// Returns the grant of `request` for a lock under which `other` was made, too, or null.
 const Hold* common_lock(const Request& request, const Request& other) {
     for (const Hold* hold : request.holds)
-        if (std::ranges::count(other.holds, hold->lock, &Hold::lock) > 0) return hold;
+        if (std::ranges::contains(other.holds, hold->lock, &Hold::lock)) return hold;
     return nullptr;
 }
 
@@ -26,11 +26,11 @@ std::string why_old(const Request& request) {
 /// True if the key belongs to another lock than that of `hold`. Then a late grant of `hold`'s lock
 /// does no harm to it.
 bool is_beside(const Hold& hold, const Request& write, const Request& newer) {
-    const bool is_other = std::ranges::count(write.other_holds, &hold) > 0;
+    const bool is_other = std::ranges::contains(write.other_holds, &hold);
     // Grants of two locks can have the same token.
     const bool may_be_other = is_other || (write.token != no_token && write.holds.size() > 1);
     if (may_be_other && newer.kind == Request::Kind::Read && newer.token == no_token) return true;
-    return (is_other || std::ranges::count(newer.other_holds, hold.lock, &Hold::lock) > 0) &&
+    return (is_other || std::ranges::contains(newer.other_holds, hold.lock, &Hold::lock)) &&
            common_lock(write, newer) != nullptr;
 }
 
@@ -227,8 +227,8 @@ std::string UpdateChecker::why_lost(const Request& write, const Request& lost) c
             "{} was written under two different locks, {} and {}. Use one lock for it.", write.name,
             lost.holds.front()->lock->name, write.holds.front()->lock->name);
     const std::vector<const Hold*>& at_read = write.basis->holds;
-    if (std::ranges::count(at_read, hold) == 0) {
-        const bool kept = std::ranges::count(at_read, hold->lock, &Hold::lock) > 0;
+    if (!std::ranges::contains(at_read, hold)) {
+        const bool kept = std::ranges::contains(at_read, hold->lock, &Hold::lock);
         return (kept ? fmt::format("{} kept its value of {} from an earlier grant of {}.",
                                    who(write), write.name, hold->lock->name)
                      : fmt::format("{} read {} before it acquired {}.", who(write), write.name,
@@ -242,7 +242,7 @@ std::string UpdateChecker::why_lost(const Request& write, const Request& lost) c
 
 std::string UpdateChecker::why_stale(const Hold& hold, const Request& write,
                                      const Request& newer) const {
-    if (std::ranges::count(write.other_holds, &hold) > 0 && hold.given_up)
+    if (std::ranges::contains(write.other_holds, &hold) && hold.given_up)
         return fmt::format(
             "{} wrote after it had released {}. Keep the lock until the write is confirmed.",
             who(write), hold.lock->name);

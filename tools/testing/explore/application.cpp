@@ -87,14 +87,14 @@ void add_marks(const Run& run, harness::Outcome& outcome) {
         if (mark.mark == to_string(harness::Mark::StaleWriteRefused)) mark.reached = refused;
     outcome.effects.add(harness::Effect::LateWritesRefused, refused);
     const bool has_accepted_one =
-        std::ranges::count(run.violations(), "stale-write", &Journal::Violation::kind) > 0;
+        std::ranges::contains(run.violations(), "stale-write", &Journal::Violation::kind);
     if (refused > 0 || has_accepted_one) outcome.effects.add(harness::Effect::RunsWithLateWrite);
     marks.push_back({"worker-wrote", all});
     marks.push_back({"worker-wrote-under-lock", locked});
     if (run.evidence.has(Evidence::UsedToken)) marks.push_back({"worker-used-token", 1});
     for (const std::string& name : run.evidence.checks) {
         marks.push_back({"checked: " + name, 1});
-        if (std::ranges::count(run.plan.promises, name, &StatedPromise::name) == 0)
+        if (!std::ranges::contains(run.plan.promises, name, &StatedPromise::name))
             marks.push_back({mark_of_promise(name), 1});
     }
     for (const std::size_t promise : run.evidence.promises)
@@ -222,7 +222,7 @@ bool Application::has_checked(Rule rule) const {
     const std::array was_checked{
         evidence.has(Evidence::CheckedExclusion), evidence.has(Evidence::CheckedUpdate),
         !evidence.promises.empty() || !evidence.checks.empty(), end.has_checked_end()};
-    return std::ranges::count(violations(), rule, &Violation::rule) > 0 ||
+    return std::ranges::contains(violations(), rule, &Violation::rule) ||
            (was_checked.at(static_cast<std::size_t>(rule)) && would_hear(rule));
 }
 

@@ -151,7 +151,7 @@ Exploration::Exploration(std::shared_ptr<const Plan> test, std::uint64_t first_s
 void Exploration::take_seed_from_environment() {
     const std::string seed = variable("LOCKSTEP_SEED");
     if (seed.empty()) return;
-    if (const auto wrong = scenario::parse(seed, first_seed_)) {
+    if (!scenario::parse(seed, first_seed_)) {
         invalid_ = fmt::format("LOCKSTEP_SEED: found \"{}\"; expected a whole number", seed);
         return;
     }
@@ -270,7 +270,7 @@ CheckResult Exploration::check(std::vector<std::string> names) {
     using harness::Status;
     for (const auto id : must_hold_) names.emplace_back(properties::code_of(id));
     const auto counts = [&](const Failure& one) {
-        if (one.is_unfenced_write) return std::ranges::count(names, mutual_exclusion) > 0;
+        if (one.is_unfenced_write) return std::ranges::contains(names, mutual_exclusion);
         return !one.why.property ||
                is_demanded(names, *one.why.property, one.why.kind, evidence_, one.expected);
     };

@@ -46,14 +46,14 @@ harness::OwnWorker worker_for(std::string name, const std::shared_ptr<Job>& job)
         worker.marks.push_back(mark_of_promise(promise.name));
     for (const std::string& demand : job->demands)
         if (demand != no_violation && properties_behind(demand).empty() &&
-            std::ranges::count(worker.marks, mark_of_promise(demand)) == 0)
+            !std::ranges::contains(worker.marks, mark_of_promise(demand)))
             worker.marks.push_back(mark_of_promise(demand));
     worker.demands = demands_of_matchers(job->demands);
     worker.has_matcher = !job->demands.empty() || worker.name == worker_of_test;
     return worker;
 }
 
-std::optional<Error> add_faults(scenario::Scenario& scenario, const std::vector<std::string>& all) {
+Result<void> add_faults(scenario::Scenario& scenario, const std::vector<std::string>& all) {
     for (const std::string& fault : all) {
         const auto wrong = [&](const std::string& why) {
             return Error{fmt::format("fault(\"{}\"): {}", fault, why), {}};
@@ -65,13 +65,15 @@ std::optional<Error> add_faults(scenario::Scenario& scenario, const std::vector<
         std::istringstream words(fault);
         for (std::string word; words >> word;)
             sets.push_back(fmt::format("fault[{}].{}", scenario.faults.size(), word));
-        if (const auto error = scenario::apply_sets(scenario, sets)) return wrong(error->message);
-        if (const auto refusal = harness::check_service(scenario)) return wrong(refusal->message);
+        if (const auto done = scenario::apply_sets(scenario, sets); !done)
+            return wrong(done.error().message);
+        if (const auto checked = harness::check_service(scenario); !checked)
+            return wrong(checked.error().message);
     }
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> objection_to_promises(const Plan& plan) {
+Result<void> check_promises(const Plan& plan) {
     if (plan.turns.empty() && !plan.promises.empty())
         return Error{"your own promises need your own workers; add .workers(...)", {}};
     for (auto one = plan.promises.begin(); one != plan.promises.end(); ++one)
@@ -82,7 +84,7 @@ std::optional<Error> objection_to_promises(const Plan& plan) {
                                 "rename one",
                                 other->name, one->name),
                     {}};
-    return std::nullopt;
+    return {};
 }
 
 /// The test's own settings follow `first`, and so win.
@@ -90,11 +92,12 @@ Result<scenario::Scenario> load_with(const Plan& plan, const std::vector<std::st
     std::vector<std::string> sets{
         fmt::format("workload.worker={}", plan.turns.empty() ? "" : worker_of_test)};
     if (!plan.turns.empty()) sets.push_back(fmt::format("cluster.clients={}", plan.turns.size()));
-    sets.insert(sets.end(), first.begin(), first.end());
-    sets.insert(sets.end(), plan.changes.settings.begin(), plan.changes.settings.end());
+    sets.append_range(first);
+    sets.append_range(plan.changes.settings);
     auto loaded = harness::load_scenario(plan.scenario, sets);
     if (!loaded) return loaded;
-    if (auto error = add_faults(loaded.value(), plan.changes.faults)) return *std::move(error);
+    if (const auto done = add_faults(loaded.value(), plan.changes.faults); !done)
+        return done.error();
     return loaded;
 }
 
@@ -117,7 +120,8 @@ void add_job(const std::string& name, const std::shared_ptr<Job>& job) {
     scenario::Scenario& scenario = loaded.value();
     scenario.story = fmt::format("The worker {} in the scenario {}.", name, scenario.name);
     scenario.name = scenario.workload.worker = name;
-    if (const auto refusal = scenario::check(scenario)) throw wrong(refusal->message);
+    if (const auto checked = scenario::check(scenario); !checked)
+        throw wrong(checked.error().message);
     harness::OwnWorker worker = worker_for(name, job);
     worker.scenario = scenario::to_toml(scenario);
     harness::own_workers().push_back(std::move(worker));
@@ -149,7 +153,7 @@ bool is_demanded(const std::vector<std::string>& names, PropertyId id, std::stri
         // A paused holder of etcd still believes in its lock. Under fencing, only its writes count.
         if (name == mutual_exclusion && id == PropertyId::Belief1)
             return !evidence.has(Evidence::UsedToken);
-        if (std::ranges::count(properties_behind(name), id) > 0) return true;
+        if (std::ranges::contains(properties_behind(name), id)) return true;
         return !is_expected &&
                (name == no_violation || id == PropertyId::Own1 || kind == "deadlock");
     });
@@ -211,7 +215,7 @@ KnownPlan::~KnownPlan() {
 Result<scenario::Scenario> KnownPlan::load(const std::string& last_words) const {
     const Plan& plan = *job_->plan;
     if (!plan.mistake.empty()) return Error{plan.mistake, {}};
-    if (auto error = objection_to_promises(plan)) return *std::move(error);
+    if (const auto checked = check_promises(plan); !checked) return checked.error();
     auto loaded = load_with(plan, {});
     if (!loaded || plan.turns.empty()) return loaded;
     const Setting setting = setting_of(harness::resolve(loaded.value(), 1));

@@ -124,7 +124,7 @@ void SimulatedWorker::run() {
         goes_on = take_turn();
     }
     exit();
-    const bool has_tasks = std::ranges::count(strands(), true, &Strand::is_busy) > 0;
+    const bool has_tasks = std::ranges::contains(strands(), true, &Strand::is_busy);
     if (!is_over() && !has_tasks) base_.locks.close();
 }
 

@@ -37,7 +37,7 @@ bool CallCounter::add(std::uint64_t call, std::uint64_t rounds) {
 bool CallCounter::count(Named kind, std::string_view name, std::uint32_t rounds,
                         std::uint64_t site) {
     const std::uint64_t call = hash_words(std::uint64_t(Family::OneName), kind, hash_of(name));
-    const bool is_new_site = site != 0 && std::ranges::count(sites_, site) == 0;
+    const bool is_new_site = site != 0 && !std::ranges::contains(sites_, site);
     if (is_new_site) sites_.push_back(site);
     last_name_ = call;
     has_new_name_ = find(call) == nullptr;

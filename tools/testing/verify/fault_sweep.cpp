@@ -45,7 +45,7 @@ std::vector<FaultSweep::Step> FaultSweep::open_steps() const {
         looping.pop_back();
     }
     std::ranges::sort(looping, {}, [](const Step& step) { return spread(step.number); });
-    open.insert(open.end(), looping.begin(), looping.end());
+    open.append_range(looping);
     return open;
 }
 

@@ -14,7 +14,7 @@ using Words = std::initializer_list<std::string_view>;
 constexpr const char* use_explore = "use explore(500) with the target lockstep::testing";
 
 bool is_one_of(std::string_view word, Words words) {
-    return std::ranges::count(words, word) > 0;
+    return std::ranges::contains(words, word);
 }
 
 /// These keys shape the simulated cluster and its runs. The contract covers all their values.
@@ -119,7 +119,7 @@ std::string objection_to(const Plan& plan, const std::vector<std::string>& names
         const bool is_property = dash >= 3 && dash + 2 == name.size() && name[dash] == '-' &&
                                  name.back() >= '1' && name.back() <= '9';
         if (is_property && !is_one_of(name, {"FENCE-1", "FENCE-2"}) &&
-            std::ranges::count(plan.promises, name, &StatedPromise::name) == 0)
+            !std::ranges::contains(plan.promises, name, &StatedPromise::name))
             return fmt::format("verify() judges your workers, but not the property {}; {}", name,
                                use_explore);
     }

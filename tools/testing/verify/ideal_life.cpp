@@ -160,7 +160,7 @@ std::uint64_t IdealLife::digest(bool without_history) const {
 void IdealLife::count(IdealStrand& strand, Named kind, std::string_view name, std::uint64_t site) {
     strand.in_loop = strand.calls.count(kind, name, world_.search.rounds, site);
     if (strand.is_task) {
-        const bool is_new_site = site != 0 && std::ranges::count(sites_of_tasks_, site) == 0;
+        const bool is_new_site = site != 0 && !std::ranges::contains(sites_of_tasks_, site);
         if (is_new_site) sites_of_tasks_.push_back(site);
         strand.in_loop |= strand.is_task_of_loop && !is_new_site;
     }

@@ -101,7 +101,7 @@ const Move& IdealWorld::earliest(const std::vector<Move>& moves) {
 }
 
 bool IdealWorld::holds_a_lock(const IdealLife& life) const {
-    return std::ranges::count(table_, &life, &Entry::life) > 0;
+    return std::ranges::contains(table_, &life, &Entry::life);
 }
 
 bool IdealWorld::can_inject(const Move& step, Fault fault) const {
@@ -112,7 +112,8 @@ bool IdealWorld::can_inject(const Move& step, Fault fault) const {
             return !step.life->is_cut_off && holds_a_lock(*step.life);
         case Fault::Lost:
             if (call == Waits::Observe) return step.strand->deadline != Duration::max();
-            return call >= Waits::Read && call <= Waits::Acquire;
+            return call == Waits::Read || call == Waits::Change || call == Waits::Release ||
+                   call == Waits::Acquire;
         case Fault::Refused:
             return call == Waits::Read || call == Waits::Change;
         case Fault::Unanswered:
@@ -201,9 +202,13 @@ void IdealWorld::play(const Move& move) {
             LOCKSTEP_ASSERT(move.life == machines_[move.worker].life && !move.life->paused_until &&
                                 move.strand->call != Waits::None,
                             "only a strand that waits in a running process can make a step");
-            if (move.fault != Fault::None)
-                ++faults_, search.injected[place_of(move)] |= only(move.fault);
-            if (move.fault != Fault::None && move.fault <= Fault::LostLease) return inject(move);
+            if (move.fault != Fault::None) {
+                ++faults_;
+                search.injected[place_of(move)] |= only(move.fault);
+            }
+            if (move.fault == Fault::Crash || move.fault == Fault::Pause ||
+                move.fault == Fault::LostLease)
+                return inject(move);
             move.life->step(*move.strand, move);
             return rest_if_idle(move.worker);
         case What::Expire:
@@ -244,7 +249,7 @@ void IdealWorld::rest_if_idle(Actor worker) {
     // A worker with nothing to do may be waiting for an hour on the clock, or for another's job.
     const bool has_worked = machine.life == nullptr || machine.life->has_worked();
     const bool can_wait =
-        has_read_clock || std::ranges::count(machines_, false, &Machine::is_resting) > 0;
+        has_read_clock || std::ranges::contains(machines_, false, &Machine::is_resting);
     const Duration longer = can_wait && phase_ != Phase::Steered ? machine.fault_free_rest * 3 / 2
                                                                  : machine.fault_free_rest;
     machine.fault_free_rest = std::clamp(has_worked ? Duration() : longer, shortest_fault_free_rest,
@@ -396,7 +401,7 @@ Duration IdealWorld::lead_of_clock(Actor worker) {
     if (lead) return *lead;
     const bool is_ahead = search.skew > Duration() && pick(worker, 2, false, worker) == 1;
     if (is_ahead)
-        note(worker, Weight::DrawnFault, [skew = search.skew] {
+        note(worker, Weight::Failure, [skew = search.skew] {
             return fmt::format("has a wall clock that is {} ahead", text::span_text(skew));
         });
     return lead.emplace(is_ahead ? search.skew : Duration());

@@ -174,8 +174,10 @@ bool RandomRun::fails_with(Shrinking& now, std::vector<Placed> faults, std::uint
     std::swap(timing_, timing);
     auto world = now.runner.run(*this);
     if (world->has_failed() &&
-        world->violations().front().kind == now.failed->violations().front().kind)
-        return now.failed = std::move(world), true;
+        world->violations().front().kind == now.failed->violations().front().kind) {
+        now.failed = std::move(world);
+        return true;
+    }
     placed_ = std::move(faults);
     timing_ = timing;
     return false;

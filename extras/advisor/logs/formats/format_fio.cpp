@@ -8,10 +8,10 @@ namespace {
 
 /// Finds a unit in the line: "(nsec)", "(usec)", "(msec)" or "(sec)".
 std::optional<std::int64_t> unit_of(std::string_view text) {
-    if (text.find("(nsec)") != std::string_view::npos) return 1;
-    if (text.find("(usec)") != std::string_view::npos) return input::ns_per_us;
-    if (text.find("(msec)") != std::string_view::npos) return input::ns_per_ms;
-    if (text.find("(sec)") != std::string_view::npos) return input::ns_per_s;
+    if (text.contains("(nsec)")) return 1;
+    if (text.contains("(usec)")) return input::ns_per_us;
+    if (text.contains("(msec)")) return input::ns_per_ms;
+    if (text.contains("(sec)")) return input::ns_per_s;
     return std::nullopt;
 }
 
@@ -43,7 +43,7 @@ public:
             percentile_unit_ = unit_of(words);
             return Line::Ours;
         }
-        if (words.find(" percentiles (") != std::string_view::npos) {
+        if (words.contains(" percentiles (")) {
             sink.skip("blocks of percentiles about reads or writes, not syncs");
             return Line::Ours;
         }
@@ -51,8 +51,7 @@ public:
             issued(words, sink);
             return Line::Ours;
         }
-        if (const auto run = input::after(words, "run=");
-            run && words.find("msec") != std::string_view::npos) {
+        if (const auto run = input::after(words, "run="); run && words.contains("msec")) {
             std::string_view rest = *run;
             if (const auto number = input::take_decimal(rest, false))
                 looked_ = std::max(looked_, input::scaled(*number, input::ns_per_ms));

@@ -35,7 +35,7 @@ public:
 
     Line line(std::string_view text, Sink& sink) override {
         if (text.starts_with('#')) {
-            if (text.find("jHiccup") != std::string_view::npos) hiccups_ = true;
+            if (text.contains("jHiccup")) hiccups_ = true;
             return Line::Ours;
         }
         if (text.starts_with("\"StartTimestamp\"")) return Line::Ours;
@@ -172,7 +172,7 @@ private:
 
 bool is_log(std::string_view line) {
     return line.starts_with("#[Histogram log format version") ||
-           line.starts_with("\"StartTimestamp\"") || line.find(",HISTF") != std::string_view::npos;
+           line.starts_with("\"StartTimestamp\"") || line.contains(",HISTF");
 }
 
 bool is_percentiles(std::string_view line) {

@@ -155,14 +155,14 @@ private:
 
     static bool is_detail(std::string_view text) {
         constexpr std::string_view starts = " \t}-:,";
-        if (text.empty() || starts.find(text.front()) != std::string_view::npos) return true;
+        if (text.empty() || starts.contains(text.front())) return true;
         for (const std::string_view word :
              {"Java HotSpot", "OpenJDK", "Memory: ", "CommandLine flags", "Heap", "{Heap",
               "Desired survivor", "Before GC", "After GC", "Statistics", "Total Free",
               "Max   Chunk", "Number of", "Av.  Block", "Tree      Height", "Application time",
               "[Unloading"})
             if (text.starts_with(word)) return true;
-        return text.find("GC log ") != std::string_view::npos;
+        return text.contains("GC log ");
     }
 
     JvmPauses pauses_;

@@ -264,10 +264,9 @@ private:
 
     void note_collector(std::string_view text, Sink& sink) {
         if (!concurrent_.empty()) return;
-        const bool z = text.find("The Z Garbage Collector") != std::string_view::npos ||
-                       text.starts_with("Garbage Collection (") ||
-                       text.starts_with("Minor Collection (") ||
-                       text.starts_with("Major Collection (");
+        const bool z =
+            text.contains("The Z Garbage Collector") || text.starts_with("Garbage Collection (") ||
+            text.starts_with("Minor Collection (") || text.starts_with("Major Collection (");
         const bool shenandoah = text.starts_with("Using Shenandoah");
         if (!z && !shenandoah) return;
         concurrent_ = z ? "ZGC" : "Shenandoah";

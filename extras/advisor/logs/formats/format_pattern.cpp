@@ -124,7 +124,7 @@ public:
 private:
     Captured captured(std::string_view text, std::uint64_t line) {
         Captured found{"", 0, "", "", log_times().current, line};
-        const auto has = [this](GroupRole role) { return std::ranges::count(roles_, role) > 0; };
+        const auto has = [this](GroupRole role) { return std::ranges::contains(roles_, role); };
         for (std::size_t i = 1; i < roles_.size(); ++i) {
             const auto group = pattern_.value().group(i);
             if (!group) continue;

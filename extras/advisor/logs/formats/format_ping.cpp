@@ -25,8 +25,7 @@ std::optional<std::uint64_t> sequence_of(std::string_view text) {
 }
 
 bool is_summary(std::string_view text) {
-    return text.find(" packets transmitted") != std::string_view::npos ||
-           text.find("Packets: Sent = ") != std::string_view::npos;
+    return text.contains(" packets transmitted") || text.contains("Packets: Sent = ");
 }
 
 bool is_unanswered(std::string_view text) {
@@ -36,7 +35,7 @@ bool is_unanswered(std::string_view text) {
           "Destination Net Unreachable", "Destination net unreachable", "Time to live exceeded",
           "General failure", "TTL expired in transit",
           "ping: sendmsg: ", "ping: sendto: ", "ping: connect: "})
-        if (text.find(mark) != std::string_view::npos) return true;
+        if (text.contains(mark)) return true;
     return text.starts_with("From ") && sequence_of(text);
 }
 
@@ -141,15 +140,14 @@ private:
             sink.refuse(translated_ping(text));
             return Line::Ours;
         }
-        const bool from = text.find(" bytes from ") != std::string_view::npos ||
-                          input::after(text, "Reply from ");
+        const bool from = text.contains(" bytes from ") || input::after(text, "Reply from ");
         if (!from && !(sequence_of(text) && input::after(text, "time="))) return Line::Foreign;
-        if (text.find("(DUP!)") != std::string_view::npos) {
+        if (text.contains("(DUP!)")) {
             sink.skip("answers that came twice");
             return Line::Ours;
         }
         last_answer_ = sink.line();
-        const bool below = text.find("time<1ms") != std::string_view::npos;
+        const bool below = text.contains("time<1ms");
         auto rest = input::after(text, below ? "time<" : "time=");
         const auto length = rest ? input::take_span(*rest) : std::nullopt;
         if (!length) {
@@ -249,14 +247,13 @@ private:
 
 bool is_ping_line(std::string_view line) {
     if (line.starts_with("PING ") || line.starts_with("Pinging ") || is_summary(line)) return true;
-    if (line.find("icmp_seq") != std::string_view::npos) return true;
+    if (line.contains("icmp_seq")) return true;
     if (input::after(line, " TTL=") && is_translated_answer(line)) return true;
     if (const auto reply = input::after(line, "Reply from "))
         if (input::after(*reply, "TTL=") || input::after(*reply, ": time=") ||
             input::after(*reply, ": time<"))
             return true;
-    return line.find(" bytes from ") != std::string_view::npos &&
-           line.find(" time=") != std::string_view::npos;
+    return line.contains(" bytes from ") && line.contains(" time=");
 }
 
 }  // namespace

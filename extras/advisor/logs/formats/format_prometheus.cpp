@@ -52,8 +52,7 @@ public:
         if (text.empty() || text.starts_with('#')) return Line::Ours;
         const std::size_t open = text.find('{');
         std::string_view name = text.substr(0, std::min(open, text.find(' ')));
-        if (name.empty() ||
-            (text.find(' ') == std::string_view::npos && !name.ends_with("_bucket")))
+        if (name.empty() || (!text.contains(' ') && !name.ends_with("_bucket")))
             return Line::Foreign;
         see_metric(name);
         if (!name.ends_with("_bucket") || open == std::string_view::npos) {
@@ -70,8 +69,7 @@ public:
         if (histograms_.size() < most_named) histograms_.insert(text::printable(name));
         if (!wanted(name)) {
             sink.skip(other_histograms);
-        } else if (labels.find("verb=\"WATCH\"") != std::string_view::npos ||
-                   labels.find("verb=\"CONNECT\"") != std::string_view::npos) {
+        } else if (labels.contains("verb=\"WATCH\"") || labels.contains("verb=\"CONNECT\"")) {
             sink.skip("buckets of WATCH and CONNECT requests, which are long by design");
         } else {
             bucket(name, labels, input::trimmed(text.substr(close + 1)), sink);
@@ -251,8 +249,7 @@ private:
 
 bool is_prometheus_line(std::string_view line) {
     if (line.starts_with("# TYPE ") || line.starts_with("# HELP ")) return true;
-    return line.find("_bucket{") != std::string_view::npos &&
-           line.find("le=\"") != std::string_view::npos;
+    return line.contains("_bucket{") && line.contains("le=\"");
 }
 
 }  // namespace

@@ -55,8 +55,9 @@ public:
 
     void finish(Sink& sink) override {
         sink.begin_line(1);
-        if (const auto error = input::check_json_nesting(text_))
-            return sink.refuse_at(error->message, static_cast<std::uint64_t>(error->line));
+        if (const auto checked = input::check_json_nesting(text_); !checked)
+            return sink.refuse_at(checked.error().message,
+                                  static_cast<std::uint64_t>(checked.error().line));
         try {
             read(nlohmann::json::parse(text_), sink);
         } catch (const nlohmann::json::parse_error& error) {

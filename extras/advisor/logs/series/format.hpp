@@ -97,7 +97,7 @@ std::string_view node_isolate(std::string_view line);
 const FormatEntry* warning_format_of_server(std::string_view line);
 
 /// If a file that begins like this is a table beyond one of the limits, returns the error.
-std::optional<Error> table_beyond_limits(std::string_view beginning);
+Result<void> check_table_limits(std::string_view beginning);
 
 /// All formats, in the order in which they are tried.
 std::span<const FormatEntry* const> all_formats();

@@ -116,7 +116,7 @@ private:
                                               std::move(selection).value(), options_, measure_);
         body_->check_sample(layout, sink);
         if (!topics_.empty() && !body_->topics().empty() && topics_ != body_->topics() &&
-            std::ranges::count(options_.where, "all") == 0)
+            !std::ranges::contains(options_.where, "all"))
             sink.refuse_at(
                 "this header begins another metric; give each metric its own file, or count all "
                 "with --where all",
@@ -171,7 +171,7 @@ std::size_t width_of_table(std::string_view beginning) {
 
 }  // namespace
 
-std::optional<Error> table_beyond_limits(std::string_view beginning) {
+Result<void> check_table_limits(std::string_view beginning) {
     const auto lines = first_lines(beginning, 10 * table::sample_lines);
     const auto is_known = [](const std::string& name) {
         return table::understand_name(name).known();
@@ -191,7 +191,7 @@ std::optional<Error> table_beyond_limits(std::string_view beginning) {
                                      from + layout.titles, table::most_titles, layout.header.line),
                          "", static_cast<int>(layout.header.line), 0};
     }
-    return std::nullopt;
+    return {};
 }
 
 const FormatEntry csv_format{

@@ -126,7 +126,7 @@ bool Body::skips(const Row& row, Sink& sink) const {
     }
     const auto column = static_cast<std::size_t>(first - row.fields.begin());
     const bool alone = std::ranges::count_if(row.fields, filled) == 1 &&
-                       std::ranges::count(columns_.lengths, column) == 0 &&
+                       !std::ranges::contains(columns_.lengths, column) &&
                        (columns_.start || row.fields.size() == 1);
     const bool rule = std::ranges::all_of(row.fields, [](const std::string& field) {
         return field.find_first_not_of("-+=:") == std::string::npos;

@@ -245,7 +245,7 @@ private:
         Positions times = where([](const Profile& p) { return p.kind == Holds::TimeOfDay; });
         if (layout_.rows.front()[dates.front()].contains(':'))
             std::erase_if(times, [this](std::size_t i) { return !all_[i].name.end; });
-        times.insert(times.end(), dates.begin(), dates.end());
+        times.append_range(dates);
         // "Start" and "End" say more than "Created" and "Closed", which may be about a ticket.
         const auto first = [&](bool Name::* says) {
             const auto fits = [&](std::size_t i) { return all_[i].name.*says; };

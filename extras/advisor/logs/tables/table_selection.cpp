@@ -12,12 +12,12 @@ namespace lockstep::logs::table {
 
 bool Selection::selects(const Row& row) const {
     return std::ranges::all_of(conditions, [&row](const Condition& one) {
-        return (std::ranges::count(one.values, folded(row[one.column])) > 0) != one.negated;
+        return (std::ranges::contains(one.values, folded(row[one.column]))) != one.negated;
     });
 }
 
 bool Selection::decides(std::size_t column) const {
-    return all || std::ranges::count(conditions, column, &Condition::column) > 0;
+    return all || std::ranges::contains(conditions, column, &Condition::column);
 }
 
 std::string Selection::only_value() const {

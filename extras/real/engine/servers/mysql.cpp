@@ -39,7 +39,7 @@ posix::Launch mariadb_launch(const std::string& program, const Node& node,
                                    "--key-buffer-size=1M",
                                    "--performance-schema=0"};
     if (::geteuid() == 0) words.emplace_back("--user=root");
-    words.insert(words.end(), more.begin(), more.end());
+    words.append_range(more);
     return {words};
 }
 

@@ -17,7 +17,7 @@ std::vector<std::string> host_and_port(const char* prefix, const Node& node,
                                        const std::vector<std::string>& more) {
     std::vector<std::string> all{fmt::format("{}HOST={}", prefix, node.host),
                                  fmt::format("{}PORT={}", prefix, node.ports[0])};
-    all.insert(all.end(), more.begin(), more.end());
+    all.append_range(more);
     return all;
 }
 

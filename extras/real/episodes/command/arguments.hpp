@@ -27,6 +27,6 @@ struct SeedsArguments {
 std::chrono::milliseconds checked_time(const std::string& text);
 /// Prints the error, which may have several lines, and returns BadInput, or Inconclusive for a bug
 /// of Lockstep. After Ctrl-C, prints nothing and returns Undecided.
-ExitCode live_error(const Error& error, const char* command = "live");
+harness::ExitCode live_error(const Error& error, const char* command = "live");
 
 }  // namespace lockstep::real::episodes

@@ -47,7 +47,7 @@ bool runs_elsewhere(const Repro& repro) {
 
 /// Reads the repro, changes to its folder, and prints its commands. Runs none of them.
 Result<OpenRepro> open_repro(const std::string& path, Repro& repro) {
-    if (auto wrong = repro.read(path)) return *std::move(wrong);
+    if (const auto done = repro.read(path); !done) return done.error();
     OpenRepro open{repro};
     std::error_code error;
     if (runs_elsewhere(open.repro)) {
@@ -55,7 +55,7 @@ Result<OpenRepro> open_repro(const std::string& path, Repro& repro) {
         fs::current_path(open.repro.folder, error);
         if (error) return Error{"live.folder: " + error.message(), path, open.repro.options_line};
     }
-    if (auto wrong = repro.prepare(path)) return *std::move(wrong);
+    if (const auto done = repro.prepare(path); !done) return done.error();
     if (const std::string why = sandbox::why_unavailable(); !why.empty()) return cli::error_of(why);
     auto work = open.workers.make_folder();
     if (!work) return work.error();
@@ -104,7 +104,8 @@ bool is_set_aside(const Played& played) {
     return played.has_verdict() && played.result.verdict.outcome == Outcome::NotTested;
 }
 
-ExitCode print_verdict(const Repro& repro, const Played& played, const text::Paint& paint) {
+harness::ExitCode print_verdict(const Repro& repro, const Played& played,
+                                const text::Paint& paint) {
     using text::Tone;
     const EpisodeResult& result = played.result;
     const std::string kind = text::printable(repro.kind);
@@ -116,11 +117,11 @@ ExitCode print_verdict(const Repro& repro, const Played& played, const text::Pai
                    result.kind, text, labelled("details", result.verdict.details));
         if (result.kind != repro.kind)
             fmt::print("  the failure of the repro, {}, did not occur\n", kind);
-        return ExitCode::Violated;
+        return harness::ExitCode::Violated;
     }
     if (is_set_aside(played)) {
         fmt::print("{}  {}\n", paint(Tone::Warn, "INCONCLUSIVE"), text);
-        return ExitCode::Inconclusive;
+        return harness::ExitCode::Inconclusive;
     }
     std::vector<std::string> missed;
     for (const harness::FaultCount& count : result.faults)
@@ -129,7 +130,7 @@ ExitCode print_verdict(const Repro& repro, const Played& played, const text::Pai
         fmt::print("{}  {} did not occur, but {}\n", paint(Tone::Warn, "NO LONGER EXERCISES"), kind,
                    missed.empty() ? text::printable(idle)
                                   : "some faults missed their targets: " + joined(missed));
-        return ExitCode::Undecided;
+        return harness::ExitCode::Undecided;
     }
     fmt::print("{}  {} did not occur, and every fault hit its target\n", paint(Tone::Good, "HELD"),
                kind);
@@ -137,7 +138,7 @@ ExitCode print_verdict(const Repro& repro, const Played& played, const text::Pai
         fmt::print("{}", labelled("details", result.verdict.details));
     if (is_known) fmt::print("{}", labelled("expected", result.kind + ": " + text));
     if (result.verdict.outcome == Outcome::ServerLimit) fmt::print("{}", labelled("limit", text));
-    return ExitCode::AsExpected;
+    return harness::ExitCode::AsExpected;
 }
 
 void print_sameness(const OpenRepro& open, const EpisodeResult& result, bool repeats) {
@@ -187,12 +188,12 @@ bool has_same_files(const OpenRepro& open, const EpisodeResult& result) {
 
 /// Any change of a program shifts its timing, and that alone can hide a failure. So this looks for
 /// the failure in similar runs.
-ExitCode print_miss(const OpenRepro& open, const Played& first, const text::Paint& paint) {
+harness::ExitCode print_miss(const OpenRepro& open, const Played& first, const text::Paint& paint) {
     const std::string kind = text::printable(open.repro.kind);
     std::string excuse;
     for (std::int64_t run = 1; run <= Repro::variants; ++run) {
         const auto [change, played] = open.repro.play_variant(open.workers, run);
-        if (!played) return ExitCode::Undecided;
+        if (!played) return harness::ExitCode::Undecided;
         throw_if_own_bug(played->result.error);
         if (excuse.empty() && is_set_aside(*played))
             excuse = fmt::format("with {}, {}", change, played->result.verdict.text);
@@ -200,15 +201,15 @@ ExitCode print_miss(const OpenRepro& open, const Played& first, const text::Pain
         fmt::print("{}  {}, but not in the run above. With {}: {}\n",
                    paint(text::Tone::Bad, "FAILS AGAIN"), kind, change,
                    text::printable(played->result.verdict.text));
-        return ExitCode::Violated;
+        return harness::ExitCode::Violated;
     }
     if (!first.failed() && (is_set_aside(first) || !excuse.empty())) {
         fmt::print("{}  {}\n", paint(text::Tone::Warn, "INCONCLUSIVE"),
                    is_set_aside(first) ? first.result.verdict.text : excuse);
-        return ExitCode::Inconclusive;
+        return harness::ExitCode::Inconclusive;
     }
     if (!has_same_files(open, first.result)) {
-        const ExitCode code = print_verdict(open.repro, first, paint);
+        const harness::ExitCode code = print_verdict(open.repro, first, paint);
         fmt::print("  {} other runs did not show it either. {}\n", Repro::variants,
                    open.repro.words().after_repair);
         return code;
@@ -218,23 +219,23 @@ ExitCode print_miss(const OpenRepro& open, const Played& first, const text::Pain
         "this other run shows no repair. {}\n",
         paint(text::Tone::Warn, "INCONCLUSIVE"), kind, Repro::variants,
         open.repro.words().after_doubt);
-    return ExitCode::Inconclusive;
+    return harness::ExitCode::Inconclusive;
 }
 
 /// Says why the repro has no verdict. Changed programs are the likely reason.
-ExitCode without_verdict(const OpenRepro& open, const Result<Played>& played) {
+harness::ExitCode without_verdict(const OpenRepro& open, const Result<Played>& played) {
     if (!harness::StopSignals::caught())
         fmt::print("{}", labelled("programs", joined(changed_files(open.repro.programs), "\n")));
     std::fflush(stdout);
     if (!played) return live_error(played.error(), open.repro.words().tool);
     fmt::print(stderr, "{}: the run had no result in time; look for a program that never waits\n",
                open.repro.words().tool);
-    return ExitCode::Undecided;
+    return harness::ExitCode::Undecided;
 }
 
 }  // namespace
 
-ExitCode replay_episode(const repro::command::ReplayArguments& arguments, Repro& repro) {
+harness::ExitCode replay_episode(const repro::command::ReplayArguments& arguments, Repro& repro) {
     if (!arguments.sets.empty() || !arguments.events.empty() || !arguments.against.empty())
         return cli::bad_input(
             {"--set, --events and --against are only for scenarios; to change a repro "
@@ -254,19 +255,19 @@ ExitCode replay_episode(const repro::command::ReplayArguments& arguments, Repro&
     const EpisodeResult& result = played.value().result;
     fmt::print("\n{}", story_text(result.story, replayed_lines));
     const text::Paint paint = text::paint_for(STDOUT_FILENO);
-    const ExitCode code = may_have_missed(open, played.value())
-                              ? print_miss(open, played.value(), paint)
-                              : print_verdict(open.repro, played.value(), paint);
+    const harness::ExitCode code = may_have_missed(open, played.value())
+                                       ? print_miss(open, played.value(), paint)
+                                       : print_verdict(open.repro, played.value(), paint);
     fmt::print("{}{}", labelled("lacking", joined(result.lacks, "\n")), files_text(stem, false));
     const bool repeats = played.value().repeats != false;
     print_sameness(open, result, repeats);
     if (repeats) return code;
     fmt::print("{}", labelled("warning", doubt_about(open.workers, repro)));
-    return ExitCode::Inconclusive;
+    return harness::ExitCode::Inconclusive;
 }
 
-ExitCode shrink_episode(const repro::command::ShrinkArguments& arguments,
-                        const std::shared_ptr<Repro>& repro) {
+harness::ExitCode shrink_episode(const repro::command::ShrinkArguments& arguments,
+                                 const std::shared_ptr<Repro>& repro) {
     if (arguments.seed_given || !arguments.property.empty() ||
         (!arguments.sets.empty() && arguments.sets_from.file.empty()))
         return cli::bad_input(
@@ -283,8 +284,8 @@ ExitCode shrink_episode(const repro::command::ShrinkArguments& arguments,
     OpenRepro& open = opened.value();
     const fs::path out =
         open.origin / (arguments.out.empty() ? ".lockstep/repros/" : arguments.out);
-    if (const auto error = repro::check_repro_place(out.parent_path(), out.filename()))
-        return cli::bad_input(*error);
+    if (const auto checked = repro::check_repro_place(out.parent_path(), out.filename()); !checked)
+        return cli::bad_input(checked.error());
     const harness::StopSignals signals;
     const auto played = play_repro(open, "");
     if (!played || played.value().timed_out) return without_verdict(open, played);
@@ -298,8 +299,8 @@ ExitCode shrink_episode(const repro::command::ShrinkArguments& arguments,
     work_out(finding, open.workers, budget.value(),
              {out.has_parent_path() ? out.parent_path().string() : ".", out.filename().string()});
     fmt::print("\n{}", finding_text(finding, text::printing_for(STDOUT_FILENO, false)));
-    if (harness::StopSignals::caught()) return ExitCode::Undecided;
-    return finding.doubt.empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
+    if (harness::StopSignals::caught()) return harness::ExitCode::Undecided;
+    return finding.doubt.empty() ? harness::ExitCode::AsExpected : harness::ExitCode::Inconclusive;
 }
 
 }  // namespace lockstep::real::episodes

@@ -7,8 +7,8 @@
 namespace lockstep::real::episodes {
 
 /// These read the file into `repro`, which is an empty one of the tool that wrote it.
-ExitCode replay_episode(const repro::command::ReplayArguments& arguments, Repro& repro);
-ExitCode shrink_episode(const repro::command::ShrinkArguments& arguments,
-                        const std::shared_ptr<Repro>& repro);
+harness::ExitCode replay_episode(const repro::command::ReplayArguments& arguments, Repro& repro);
+harness::ExitCode shrink_episode(const repro::command::ShrinkArguments& arguments,
+                                 const std::shared_ptr<Repro>& repro);
 
 }  // namespace lockstep::real::episodes

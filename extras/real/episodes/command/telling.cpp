@@ -15,13 +15,14 @@ std::chrono::milliseconds checked_time(const std::string& text) {
     return text.empty() ? std::chrono::milliseconds(0) : cli::parse_wall_time("", text).value();
 }
 
-ExitCode live_error(const Error& error, const char* command) {
-    if (harness::StopSignals::caught()) return ExitCode::Undecided;
+harness::ExitCode live_error(const Error& error, const char* command) {
+    if (harness::StopSignals::caught()) return harness::ExitCode::Undecided;
     std::istringstream lines(error.message);
     for (std::string line; std::getline(lines, line);)
         fmt::print(stderr, "{}: {}{}\n", command, error.file.empty() ? "" : error.file + ": ",
                    text::printable(line));
-    return is_own_bug(error.message) ? ExitCode::Inconclusive : ExitCode::BadInput;
+    return is_own_bug(error.message) ? harness::ExitCode::Inconclusive
+                                     : harness::ExitCode::BadInput;
 }
 
 void Teller::operator()(const std::string& text) const {
@@ -51,12 +52,13 @@ void work_out(Finding& finding, Workers workers, std::optional<std::chrono::mill
 Result<ReportFiles> ReportFiles::open(const std::string& json, const std::string& junit,
                                       const std::vector<std::string>& inputs) {
     ReportFiles files{{"--json", json}, {"--junit", junit}};
-    if (auto error = cli::check_outputs({&files.json, &files.junit}, inputs)) return *error;
+    if (const auto checked = cli::check_outputs({&files.json, &files.junit}, inputs); !checked)
+        return checked.error();
     return files;
 }
 
-ExitCode ReportFiles::close(ExitCode code) {
-    return cli::close_outputs({&json, &junit}) ? code : ExitCode::BadInput;
+harness::ExitCode ReportFiles::close(harness::ExitCode code) {
+    return cli::close_outputs({&json, &junit}) ? code : harness::ExitCode::BadInput;
 }
 
 }  // namespace lockstep::real::episodes

@@ -35,13 +35,13 @@ struct ReportFiles {
     static Result<ReportFiles> open(const std::string& json, const std::string& junit,
                                     const std::vector<std::string>& inputs = {});
     template <class Report>
-    ExitCode write(const Report& report) {
+    harness::ExitCode write(const Report& report) {
         if (json) json.write(report_json(report));
         if (junit) junit.write(report_junit(report));
         return close(report.exit_code());
     }
     /// Returns that code, unless a file cannot be written.
-    ExitCode close(ExitCode code);
+    harness::ExitCode close(harness::ExitCode code);
 };
 
 }  // namespace lockstep::real::episodes

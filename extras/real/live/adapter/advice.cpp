@@ -151,7 +151,7 @@ std::string advice_for(const Verdict& verdict, const Setup& setup, const Blame& 
     constexpr std::array unserved{Cause::EndlessWait, Cause::Unknown,   Cause::NoAnswer,
                                   Cause::UsedClient,  Cause::LockTaken, Cause::Immortal};
     if (outcome == Outcome::Stuck && blame.topic == Topic::Cluster &&
-        std::ranges::count(unserved, verdict.cause) > 0)
+        std::ranges::contains(unserved, verdict.cause))
         return std::string("The client stopped working when one server was away. It must go on ") +
                (setup.teamwork() == Teamwork::Failover ? "with the primary that the sentinels name."
                                                        : "with the majority that is left.");

@@ -31,7 +31,7 @@ Error usage_error(std::string message) {
     return {std::move(message), {}};
 }
 
-std::optional<Error> choose_server(const Request& request, Setup& setup) {
+Result<void> choose_server(const Request& request, Setup& setup) {
     const Arguments& arguments = request.arguments;
     if (!arguments.server_command.empty()) {
         if (!arguments.server_command.contains("{port}"))
@@ -42,7 +42,7 @@ std::optional<Error> choose_server(const Request& request, Setup& setup) {
         setup.server_ready = arguments.server_ready;
         setup.expiry = arguments.no_lease ? Expiry::Connection : Expiry::Unknown;
         setup.is_declared_durable = arguments.durable;
-        return std::nullopt;
+        return {};
     }
     if (!arguments.server_ready.empty() || arguments.no_lease)
         return usage_error("--server-ready and --no-lease need --server-command");
@@ -60,7 +60,7 @@ std::optional<Error> choose_server(const Request& request, Setup& setup) {
     if (!program) return program.error();
     setup.server_program = program.value();
     setup.expiry = setup.server->expiry;
-    return std::nullopt;
+    return {};
 }
 
 /// Splits "a=b" at the mark. The second part is missing if there is no mark.
@@ -182,7 +182,7 @@ Result<Setup> setup_of(const Request& request) {
         return usage_error(
             "--wrapper: found no {job}; expected a command such as 'etcdctl "
             "--endpoints {host}:{port} lock {lock} -- {job}'");
-    if (auto error = choose_server(request, setup)) return *error;
+    if (const auto done = choose_server(request, setup); !done) return done.error();
     if (arguments.read_write && arguments.permits > 1)
         return usage_error("found --permits and --read-write; expected one kind of lock");
     if (arguments.no_renewal && arguments.permits > 1)
@@ -253,9 +253,10 @@ std::string command_line_of(const Request& request) {
            (arguments.simulate ? " --simulate" : "");
 }
 
-std::optional<Error> write_report(const std::string& path, const std::string& text) {
+Result<void> write_report(const std::string& path, const std::string& text) {
     if (path == "-") fmt::print("{}", text);
-    return path.empty() || path == "-" ? std::nullopt : posix::write_whole(path, text);
+    if (path.empty() || path == "-") return {};
+    return posix::write_whole(path, text);
 }
 
 bool is_about_library(const Arguments& arguments) {
@@ -297,8 +298,10 @@ Result<harness::ExitCode> test_library(const Request& request) {
         (report.error.empty() || !report.rows.empty()))
         fmt::print("{}",
                    report_text(report, text::printing_for(STDOUT_FILENO, request.is_verbose)));
-    if (auto error = write_report(arguments.json, report_json(report))) return *error;
-    if (auto error = write_report(arguments.junit, report_junit(report))) return *error;
+    if (const auto done = write_report(arguments.json, report_json(report)); !done)
+        return done.error();
+    if (const auto done = write_report(arguments.junit, report_junit(report)); !done)
+        return done.error();
     if (!report.error.empty()) return Error{report.error, {}};
     return exit_code_of(report);
 }

@@ -40,7 +40,7 @@ std::string command_line_of(const Request& request);
 /// Creates .lockstep/live/SERVICE-1, or -2 if that exists, and so on.
 Result<std::filesystem::path> new_results_folder(const Setup& setup);
 /// An empty path means no file, and "-" means standard output.
-std::optional<Error> write_report(const std::string& path, const std::string& text);
+Result<void> write_report(const std::string& path, const std::string& text);
 
 bool knows_server(const std::string& name);
 std::vector<std::string> situation_names();

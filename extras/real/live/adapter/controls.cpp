@@ -43,7 +43,7 @@ public:
             choices, [](const Choice& one) { return one.situation->has_fault(); });
         for (const Situation& situation : situations())
             if (has_fault && !situation.has_fault() &&
-                std::ranges::count(plan_.choices, &situation, &Choice::situation) == 0)
+                !std::ranges::contains(plan_.choices, &situation, &Choice::situation))
                 choices.push_back({&situation, {}, false, true});
         const Trials alike = trials_of(std::move(choices), setup_.on_one_machine(), "control");
         blame_differences(cured_in(alike, failures));

@@ -156,8 +156,8 @@ private:
 };
 
 void write_or_refuse(const std::string& path, const std::string& text) {
-    if (const auto error = posix::write_whole(path, text))
-        throw Refusal(path + ": " + error->message);
+    if (const auto done = posix::write_whole(path, text); !done)
+        throw Refusal(path + ": " + done.error().message);
 }
 
 posix::Descriptor opened_history(const std::string& path) {

@@ -42,7 +42,7 @@ Rows rows_with(const Report& report, Outcome outcome) {
 std::string names_of(const Rows& rows) {
     std::vector<std::string> names;
     for (const Row* const row : rows)
-        if (std::ranges::count(names, row->name) == 0) names.push_back(row->name);
+        if (!std::ranges::contains(names, row->name)) names.push_back(row->name);
     return joined(names, ", ");
 }
 
@@ -182,7 +182,7 @@ private:
             if (&group == &groups.front() || fits)
                 text_ += lines;
             else
-                others.insert(others.end(), group.begin(), group.end());
+                others.append_range(group);
         }
         text_ += "\n";
         add("failed too", results_of(others));

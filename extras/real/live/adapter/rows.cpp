@@ -67,7 +67,7 @@ void gather_caveats(Row& row) {
     caveats.clear();
     for (const FinishedTrial& one : row.trials)
         for (const std::string& caveat : one.verdict.caveats) {
-            if (std::ranges::count(caveats, wording(caveat), wording) > 0) continue;
+            if (std::ranges::contains(caveats, wording(caveat), wording)) continue;
             caveats.push_back(caveat);
             const bool is_told = one.verdict.text.contains(caveat);
             if (is_told && !row.verdict.text.contains(wording(caveat)))

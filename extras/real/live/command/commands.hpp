@@ -12,6 +12,8 @@
 /// The command `live`.
 namespace lockstep::real::live::command {
 
+using harness::ExitCode;
+
 void add_live(cli::CommandLine& line);
 
 /// `live` starts this program again, as a job or a guest. In that case, does this work and returns

@@ -13,8 +13,8 @@
 
 namespace lockstep::real::live::command {
 
-std::optional<Error> hand_over_live(char** argv) {
-    if (!clients_are_elsewhere()) return std::nullopt;
+Result<void> hand_over_live(char** argv) {
+    if (!clients_are_elsewhere()) return {};
     std::error_code unknown;
     const auto self = std::filesystem::read_symlink("/proc/self/exe", unknown);
     const auto folder = self.parent_path();

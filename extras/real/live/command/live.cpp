@@ -192,8 +192,8 @@ Result<OwnTarget> find_target(const LiveArguments& arguments) {
 
 /// Says what the test will write into a service that runs already, and notes its version. Returns
 /// an error if that could do harm.
-std::optional<Error> announce(const LiveArguments& arguments, OwnTarget& target,
-                              const TestOptions& options) {
+Result<void> announce(const LiveArguments& arguments, OwnTarget& target,
+                      const TestOptions& options) {
     const bool harmless = options.fault == FaultKind::None ||
                           (options.fault == FaultKind::Pause && hits_client(options.aim));
     if (!harmless)
@@ -201,7 +201,7 @@ std::optional<Error> announce(const LiveArguments& arguments, OwnTarget& target,
             "--endpoints allows only pauses of the test's own clients; use --faults pause --aim "
             "holder, --faults pause --aim client, or --faults none");
     const auto remote = target.service->reach(target.access);
-    if (auto error = remote->await_answer(harness::StopSignals::caught)) return error;
+    if (auto done = remote->await_answer(harness::StopSignals::caught); !done) return done;
     target.access.version = remote->version();
     fmt::print(stderr,
                "live: {} at {}\n"
@@ -218,9 +218,9 @@ std::optional<Error> announce(const LiveArguments& arguments, OwnTarget& target,
                         "another --prefix, or wait until the leases of an earlier test "
                         "have expired",
                         target.access.prefix));
-    if (arguments.yes) return std::nullopt;
+    if (arguments.yes) return {};
     const auto entries = remote->entries();
-    if (entries == 0) return std::nullopt;
+    if (entries == 0) return {};
     return cli::error_of(
         (entries ? fmt::format("this service is not empty (entries: {})", text::grouped(*entries))
                  : std::string("this service does not say whether it is empty")) +
@@ -259,24 +259,28 @@ Result<std::string> history_of(const LiveArguments& arguments, std::uint64_t run
 }
 
 /// A history of --history has its timeline beside it.
-std::optional<Error> check_histories(const LiveArguments& arguments) {
-    if (arguments.history.empty()) return std::nullopt;
+Result<void> check_histories(const LiveArguments& arguments) {
+    if (arguments.history.empty()) return {};
     for (std::uint64_t run = 1; run <= arguments.runs.value_or(1); ++run) {
         std::filesystem::path file = history_of(arguments, run).value();
-        if (auto error = cli::OutputFile("--history", file, "live history").check()) return error;
+        if (auto checked = cli::OutputFile("--history", file, "live history").check(); !checked)
+            return checked;
         if (!posix::has_content(file.replace_extension("html"))) continue;
-        if (auto error = cli::OutputFile("--history", file, "--html").check()) return error;
+        if (auto checked = cli::OutputFile("--history", file, "--html").check(); !checked)
+            return checked;
     }
-    return std::nullopt;
+    return {};
 }
 
 ExitCode test_one(const LiveArguments& arguments, const TestOptions& options) {
-    if (const auto error = check_histories(arguments)) return episodes::live_error(*error);
+    if (const auto checked = check_histories(arguments); !checked)
+        return episodes::live_error(checked.error());
     auto found = find_target(arguments);
     if (!found) return episodes::live_error(found.error());
     OwnTarget& target = found.value();
     if (!target.access.endpoints.empty())
-        if (auto error = announce(arguments, target, options)) return episodes::live_error(*error);
+        if (const auto done = announce(arguments, target, options); !done)
+            return episodes::live_error(done.error());
     const auto paint = text::paint_for(STDOUT_FILENO);
     Score score;
     TestResult last;
@@ -315,7 +319,8 @@ ExitCode test_one(const LiveArguments& arguments, const TestOptions& options) {
 ExitCode test_library(const LiveArguments& arguments) {
     const cli::OutputFile json("--json", arguments.library.json);
     const cli::OutputFile junit("--junit", arguments.library.junit);
-    if (const auto error = cli::check_outputs({&json, &junit})) return episodes::live_error(*error);
+    if (const auto checked = cli::check_outputs({&json, &junit}); !checked)
+        return episodes::live_error(checked.error());
     const harness::StopSignals signals;
     const auto code = live::test_library(
         {arguments.library, arguments.service, arguments.server, live_span(arguments.ttl),

@@ -15,10 +15,10 @@ Result<std::string> live_folder();
 /// Creates a new file in that folder: NAME-1.jsonl, NAME-2.jsonl and so on. Returns its path.
 Result<std::string> new_live_history(const std::string& name);
 /// Violated if a run went wrong. Undecided after Ctrl-C. Inconclusive if a run showed nothing.
-ExitCode live_code(const Score& score);
+harness::ExitCode live_code(const Score& score);
 
 /// Tests all installed services under all faults, and prints a table.
-ExitCode live_table(const LiveArguments& arguments, TestOptions options);
+harness::ExitCode live_table(const LiveArguments& arguments, TestOptions options);
 
 /// The same test with a simulated service. `real` gives its version and the length of the work.
 struct LiveModel {

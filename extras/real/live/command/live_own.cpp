@@ -20,8 +20,7 @@ namespace {
 /// Returns the value with this name. The parser has checked that there is one.
 template <class Value, std::size_t count>
 Value named(const std::string& name, const std::array<Value, count>& values) {
-    return *std::find_if(values.begin(), values.end(),
-                         [&](Value value) { return name_of(value) == name; });
+    return *std::ranges::find_if(values, [&](Value value) { return name_of(value) == name; });
 }
 
 constexpr std::array fault_kinds{FaultKind::None, FaultKind::Pause, FaultKind::CrashKill,

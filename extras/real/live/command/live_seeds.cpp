@@ -206,7 +206,7 @@ ExitCode live_seeds(const LiveArguments& arguments) {
     const auto work = runner.workers.make_folder();
     report.error = work ? sandbox::why_unavailable() : work.error().message;
     if (report.error.empty())
-        report.error = survey(runner.subject, runner.workers).value_or(Error{}).message;
+        report.error = survey(runner.subject, runner.workers).error_or(Error{}).message;
     report.subject = runner.subject;
     report.interrupted = harness::StopSignals::caught();
     if (report.interrupted)

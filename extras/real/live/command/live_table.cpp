@@ -78,7 +78,7 @@ Result<Runs> test(const LiveArguments& arguments, const Service& service,
                   const TestOptions& options) {
     const std::uint64_t count = arguments.runs.value_or(3);
     std::string name = fmt::format("{}-{}", service.name, fault_case.title);
-    std::replace(name.begin(), name.end(), ' ', '-');
+    std::ranges::replace(name, ' ', '-');
     Runs runs;
     for (std::uint64_t run = 1; run <= count && !harness::StopSignals::caught(); ++run) {
         fmt::print(stderr, "live: {}, {}, run {} of {}\n", service.name, fault_case.title, run,
@@ -99,7 +99,8 @@ Result<Runs> test(const LiveArguments& arguments, const Service& service,
 
 ExitCode live_table(const LiveArguments& arguments, TestOptions options) {
     cli::OutputFile markdown("--markdown", arguments.markdown);
-    if (const auto error = markdown.check()) return episodes::live_error(*error);
+    if (const auto checked = markdown.check(); !checked)
+        return episodes::live_error(checked.error());
     const std::string no_networks = arguments.library.simulate ? "" : why_no_networks();
     if (!no_networks.empty())
         fmt::print(stderr, "live: skipping cuts and delays: {}\n", no_networks);

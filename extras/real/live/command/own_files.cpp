@@ -36,7 +36,8 @@ std::optional<int> run_child_of_live(int argc, char** argv) {
     const std::string_view path = argc > 0 ? argv[0] : "";
     if (is_job(path)) return run_job(path);
     if (argc != 3 || argv[1] != guest_option) return std::nullopt;
-    if (const auto error = hand_over_live(argv)) return static_cast<int>(cli::bad_input(*error));
+    if (const auto done = hand_over_live(argv); !done)
+        return static_cast<int>(cli::bad_input(done.error()));
     return run_guest();
 }
 

@@ -29,7 +29,7 @@ struct Subject {
     /// kind, or else the first of these.
     std::vector<std::string> known = {};
 
-    bool knows(std::string_view kind) const { return std::ranges::count(known, kind) > 0; }
+    bool knows(std::string_view kind) const { return std::ranges::contains(known, kind); }
 };
 
 /// One run, with its faults written out. Times count from when servers and clients are ready.

@@ -118,8 +118,8 @@ void OwnClients::write_history(const std::filesystem::path& folder, std::vector<
     parts.reserve(lives_.size());
     for (std::size_t life = 0; life < lives_.size(); ++life)
         parts.push_back(folder / history_file(life));
-    if (const auto error = merge_history(parts, faults, path, drift_ppm))
-        throw Refusal(error->file + ": " + error->message);
+    if (const auto done = merge_history(parts, faults, path, drift_ppm); !done)
+        throw Refusal(done.error().file + ": " + done.error().message);
 }
 
 void OwnClients::hear(std::size_t client, const ClientNews& news, FaultPlayer* player) {

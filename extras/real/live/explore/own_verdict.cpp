@@ -32,7 +32,7 @@ public:
         const std::string code(properties::code_of(id));
         const auto* const harm =
             std::ranges::find(harm_of_promises, id, &std::pair<PropertyId, Outcome>::first);
-        const Rank rank{std::ranges::count(known_, code) > 0,
+        const Rank rank{std::ranges::contains(known_, code),
                         harm - harm_of_promises.begin() + (id == PropertyId::Lin1 ? 1 : 0), at};
         if (worst && rank >= rank_) return;
         rank_ = rank;
@@ -90,7 +90,7 @@ std::string known_causes(const Subject& subject, const std::string& version,
     const Time since = broken.at - subject.setup.past_lease().ns;
     const auto came_before = [&](std::initializer_list<Kind> kinds, bool only_at_servers) {
         return std::ranges::any_of(faults, [&](const PlayedFault& played) {
-            return std::ranges::count(kinds, played.fault.kind) > 0 && played.from <= broken.at &&
+            return std::ranges::contains(kinds, played.fault.kind) && played.from <= broken.at &&
                    played.to >= since && (played.target.is_server || !only_at_servers);
         });
     };

@@ -206,7 +206,7 @@ class Etcd final : public Remote {
 public:
     explicit Etcd(const Access& access) : Remote(access) {
         for (std::string& endpoint : access_.endpoints)
-            if (endpoint.find("://") == endpoint.npos) endpoint.insert(0, "http://");
+            if (!endpoint.contains("://")) endpoint.insert(0, "http://");
     }
 
     bool answers() override {

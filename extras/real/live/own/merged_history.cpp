@@ -16,9 +16,9 @@
 
 namespace lockstep::real::live {
 
-std::optional<Error> merge_history(const std::vector<std::filesystem::path>& clients,
-                                   const std::vector<FaultSpan>& faults, const std::string& path,
-                                   std::int64_t drift_ppm) {
+Result<void> merge_history(const std::vector<std::filesystem::path>& clients,
+                           const std::vector<FaultSpan>& faults, const std::string& path,
+                           std::int64_t drift_ppm) {
     using text::JsonObject;
     std::vector<std::pair<std::int64_t, std::string>> lines;
     for (const std::filesystem::path& client : clients) {
@@ -50,7 +50,7 @@ std::optional<Error> merge_history(const std::vector<std::filesystem::path>& cli
     file << header.text("note", "a test; lockstep live may overwrite this file").str() << '\n';
     for (const auto& [time, line] : lines) file << line << '\n';
     if (!file.flush()) return Error{std::strerror(errno), path};
-    return std::nullopt;
+    return {};
 }
 
 Result<history::HistoryReport> judge_history(const std::string& path) {
@@ -68,11 +68,11 @@ std::string write_timeline(const std::string& history, const history::HistoryRep
                                              "lockstep check " + text::shell_path(history));
     std::fclose(file);
     std::string path = std::filesystem::path(history).replace_extension("html");
-    if (!page || posix::write_whole(path, page.value())) return "";
+    if (!page || !posix::write_whole(path, page.value())) return "";
     return path;
 }
 
-std::optional<Error> copy_bytes(const std::filesystem::path& from, const std::string& to) {
+Result<void> copy_bytes(const std::filesystem::path& from, const std::string& to) {
     std::ifstream source(from, std::ios::binary);
     if (!source) return Error{std::strerror(errno), from};
     return posix::write_whole(to, std::string(std::istreambuf_iterator<char>(source), {}));

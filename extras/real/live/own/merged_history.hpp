@@ -21,15 +21,15 @@ struct FaultSpan {
 
 /// Writes the lines of all clients and the faults into one file, in the order of time. With a
 /// drift, the first line says by how much the servers' clocks may run fast.
-std::optional<Error> merge_history(const std::vector<std::filesystem::path>& clients,
-                                   const std::vector<FaultSpan>& faults, const std::string& path,
-                                   std::int64_t drift_ppm = 0);
+Result<void> merge_history(const std::vector<std::filesystem::path>& clients,
+                           const std::vector<FaultSpan>& faults, const std::string& path,
+                           std::int64_t drift_ppm = 0);
 /// Judges the file as `lockstep check` does.
 Result<history::HistoryReport> judge_history(const std::string& path);
 /// Writes the timeline beside the history. Returns its path, or an empty string if that failed.
 std::string write_timeline(const std::string& history, const history::HistoryReport& report);
 
 /// Unlike std::filesystem::copy_file, this also writes to a device or a pipe.
-std::optional<Error> copy_bytes(const std::filesystem::path& from, const std::string& to);
+Result<void> copy_bytes(const std::filesystem::path& from, const std::string& to);
 
 }  // namespace lockstep::real::live

@@ -7,7 +7,7 @@
 
 namespace lockstep::real::live {
 
-std::optional<Error> Remote::await_answer(const std::function<bool()>& stop, Duration patience) {
+Result<void> Remote::await_answer(const std::function<bool()>& stop, Duration patience) {
     const std::int64_t give_up = now_ns() + patience.ns;
     while (!answers() && !stop()) {
         if (now_ns() > give_up)
@@ -16,7 +16,7 @@ std::optional<Error> Remote::await_answer(const std::function<bool()>& stop, Dur
                          {}};
         sleep_for(milliseconds(50));
     }
-    return std::nullopt;
+    return {};
 }
 
 const Service* service_named(const std::string& name) {

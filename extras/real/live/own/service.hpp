@@ -45,8 +45,7 @@ public:
     virtual ~Remote() = default;
 
     /// Returns when a server has carried out a request, or when `stop` returns true.
-    std::optional<Error> await_answer(const std::function<bool()>& stop,
-                                      Duration patience = seconds(5));
+    Result<void> await_answer(const std::function<bool()>& stop, Duration patience = seconds(5));
     /// Known after an answer.
     const std::string& version() const { return access_.version; }
     /// Why the last question to the servers failed, in their or the library's words. May be empty.

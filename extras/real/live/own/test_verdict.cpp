@@ -20,7 +20,7 @@ bool violated(const history::HistoryReport& report, properties::PropertyId id) {
 /// True if the property broke right after a fault was over.
 bool began_after_fault(const TestResult& result, properties::PropertyId id) {
     const std::int64_t at = result.report.of(id).violation.time;
-    return std::any_of(result.faults.begin(), result.faults.end(), [&](const InjectedFault& fault) {
+    return std::ranges::any_of(result.faults, [&](const InjectedFault& fault) {
         return at >= fault.to && at < fault.to + seconds(1).ns;
     });
 }
@@ -48,7 +48,7 @@ Result<std::vector<std::string>> keep_events(const std::vector<std::string>& fil
     for (const std::filesystem::path file : files) {
         const std::string server = file.parent_path().filename();
         paths.push_back(std::filesystem::path(history).replace_extension(server + ".events"));
-        if (auto error = copy_bytes(file, paths.back())) return *error;
+        if (const auto done = copy_bytes(file, paths.back()); !done) return done.error();
     }
     return paths;
 }
@@ -69,13 +69,13 @@ Result<TestResult> conclude(const Service& service, Observation observation, Tes
     TestResult result = std::move(observation.result);
     options.lock.ttl = result.options.lock.ttl;
     result.options = with_strong_fault(options, service.takeover);
-    const auto unwritten = copy_bytes(result.history, history);
+    const auto copied = copy_bytes(result.history, history);
     const auto event_files = keep_events(std::exchange(result.event_files, {}), history);
     if (!observation.failure.empty())
         return Error{observation.failure +
-                         (unwritten ? "" : "\nwhat the clients had seen by then: " + history),
+                         (!copied ? "" : "\nwhat the clients had seen by then: " + history),
                      {}};
-    if (unwritten) return *unwritten;
+    if (!copied) return copied.error();
     result.history = history;
     result.fault = result.options.fault;
     auto report = judge_history(history);

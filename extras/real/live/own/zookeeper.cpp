@@ -121,7 +121,7 @@ public:
             const int listed = zoo_get_children(session->get(), lock_.c_str(), 0, &nodes);
             if (listed != ZOK) return {answer_for(listed)};
             const std::span<char*> names(nodes.data, static_cast<std::size_t>(nodes.count));
-            const bool exists = std::ranges::find(names, own) != names.end();
+            const bool exists = std::ranges::contains(names, own);
             const bool first =
                 std::ranges::none_of(names, [&](const char* name) { return name < own; });
             deallocate_String_vector(&nodes);
@@ -185,7 +185,7 @@ public:
                 const std::string rest = answer.substr(before.size());
                 access_.version = "ZooKeeper " + rest.substr(0, rest.find_first_of("-, \n"));
             }
-            if (answer.find("Mode: leader") != std::string::npos) return true;
+            if (answer.contains("Mode: leader")) return true;
         }
         // That question may be forbidden.
         if (!entries()) return false;

@@ -53,9 +53,7 @@ std::set<std::string> sockets_to(const std::vector<std::uint16_t>& ports) {
     for (const char* table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
         std::ifstream file(table);
         for (std::string line; std::getline(file, line);) {
-            const auto is_in_line = [&](const std::string& end) {
-                return line.find(end) != line.npos;
-            };
+            const auto is_in_line = [&](const std::string& end) { return line.contains(end); };
             if (std::ranges::none_of(wanted, is_in_line)) continue;
             std::istringstream words(line);
             std::array<std::string, 10> columns;

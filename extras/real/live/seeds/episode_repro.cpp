@@ -41,18 +41,18 @@ std::string EpisodeRepro::text() const {
     return file_of(copy).text(newest_format);
 }
 
-std::optional<Error> EpisodeRepro::read(const std::string& path) {
+Result<void> EpisodeRepro::read(const std::string& path) {
     ReproFile file = file_of(*this);
-    if (auto error = file.read(path, newest_format)) return error;
+    if (auto done = file.read(path, newest_format); !done) return done;
     if (options.ttl < shortest_ttl) return file.wrong("live.ttl", "100ms or more");
     if (options.permits < 1 || options.permits > 16) return file.wrong("live.permits", "1 to 16");
     if (episode.clients < 2 || episode.clients > scenario::limits::clients)
         return file.wrong("episode.clients", "2 to 26");
     edited = file.content_now() != file.content;
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> EpisodeRepro::prepare(const std::string& path) {
+Result<void> EpisodeRepro::prepare(const std::string& path) {
     const auto made = subject_of(options);
     if (!made) return Error{"[live]: " + made.error().message, path, options_line};
     const Setup stored = std::exchange(subject, made.value()).setup;
@@ -60,7 +60,7 @@ std::optional<Error> EpisodeRepro::prepare(const std::string& path) {
     subject.setup.hand_over = stored.hand_over;
     subject.setup.outlives_connection = stored.outlives_connection;
     subject.setup.patience = std::max(stored.patience, subject.setup.patience);
-    return unplayable_fault(*this, path, episode.faults, [&](const sim::FaultPlan& faults) {
+    return check_playable(*this, path, episode.faults, [&](const sim::FaultPlan& faults) {
         Episode shorter = episode;
         shorter.faults = faults;
         return why_unplayable(subject, shorter);
@@ -133,7 +133,7 @@ Result<bool> EpisodeRepro::survey(const Workers& workers) {
     const auto fresh = subject_of(options);
     if (!fresh) return fresh.error();
     const Setup before = std::exchange(subject, fresh.value()).setup;
-    if (auto error = live::survey(subject, workers)) return *std::move(error);
+    if (const auto done = live::survey(subject, workers); !done) return done.error();
     return subject.setup.lease != before.lease || subject.setup.hand_over != before.hand_over;
 }
 

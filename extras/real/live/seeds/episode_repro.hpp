@@ -13,8 +13,8 @@ struct EpisodeRepro final : Repro {
 
     std::unique_ptr<Repro> blank() const override { return std::make_unique<EpisodeRepro>(); }
     std::string text() const override;
-    std::optional<Error> read(const std::string& path) override;
-    std::optional<Error> prepare(const std::string& path) override;
+    Result<void> read(const std::string& path) override;
+    Result<void> prepare(const std::string& path) override;
     const Setup& setup() const override { return subject.setup; }
     Words words() const override;
     std::optional<Played> play(const Workers& workers, const KeptFiles& kept) const override;

@@ -19,7 +19,7 @@ auto members_of(Measures& one) {
 
 }  // namespace
 
-std::optional<Error> survey(Subject& subject, const Workers& workers) {
+Result<void> survey(Subject& subject, const Workers& workers) {
     const auto measure = [&](const EpisodeFiles& files) {
         Subject tested = subject;
         tested.setup.store = workers.store();
@@ -39,7 +39,7 @@ std::optional<Error> survey(Subject& subject, const Workers& workers) {
     subject.setup.lease = lease;
     subject.setup.hand_over = hand_over;
     subject.setup.patience = patience;
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace lockstep::real::live

@@ -11,6 +11,6 @@ using Runner = RunnerOf<Subject, Episode, EpisodeResult>;
 
 /// Runs the lock once to measure its timing, such as the lease length, and stores the results in
 /// `subject`. Returns an error if the run fails or the user presses Ctrl-C.
-std::optional<Error> survey(Subject& subject, const Workers& workers);
+Result<void> survey(Subject& subject, const Workers& workers);
 
 }  // namespace lockstep::real::live

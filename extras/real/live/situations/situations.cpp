@@ -159,7 +159,7 @@ const std::vector<Situation>& situations() {
         std::vector<Situation> table;
         for (const auto& part :
              {holder_situations(), waiter_situations(), step_situations(), server_situations()})
-            table.insert(table.end(), part.begin(), part.end());
+            table.append_range(part);
         return table;
     }();
     return all;

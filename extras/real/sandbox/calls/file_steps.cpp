@@ -49,7 +49,7 @@ std::vector<FileStep> steps_by_number() {
 bool is_about_locks(int command) {
     constexpr std::array commands{F_GETLK,     F_SETLK,     F_SETLKW,
                                   F_OFD_GETLK, F_OFD_SETLK, F_OFD_SETLKW};
-    return std::ranges::count(commands, command) > 0;
+    return std::ranges::contains(commands, command);
 }
 
 }  // namespace
@@ -68,7 +68,7 @@ bool changes_file(const Call& call, const FileStep& step) {
                (call.integer(call.number == SYS_openat ? 2 : 1) & (O_CREAT | O_TRUNC)) != 0;
     constexpr std::array looks{"stat",    "access", "readlink", "getxattr",
                                "connect", "read",   "getdents", "close"};
-    return std::ranges::count(looks, step.name) == 0;
+    return !std::ranges::contains(looks, step.name);
 }
 
 std::string written_bytes(const Call& call) {

@@ -72,7 +72,7 @@ Area area_of(const Call& call, const Location& place) {
 void note_file(const Call& call, Area area, const std::string& path) {
     call.area = std::max(call.area, area);
     if (area != Area::Shared) return;
-    if (std::ranges::count(call.shared_paths, path) == 0) call.shared_paths.push_back(path);
+    if (!std::ranges::contains(call.shared_paths, path)) call.shared_paths.push_back(path);
     if (call.node.tap != nullptr && !file_step_of(call).name.empty() &&
         !std::exchange(call.thread.wait.is_announced, true) &&
         call.node.tap->stops_before(call.thread.id))

@@ -14,7 +14,7 @@ void Kernel::abandon_mutexes(const Thread& thread) try {
     if (::syscall(SYS_get_robust_list, thread.tracee.id(), &head, &size) != 0 || head == 0) return;
     const Tracee& guest = thread.tracee;
     const auto [first, offset, pending] = guest.get<std::array<Address, 3>>(head);
-    const auto abandon = [&, offset = offset](Address entry) {
+    const auto abandon = [&](Address entry) {
         const auto word = guest.get<std::uint32_t>(entry + offset);
         if ((word & FUTEX_TID_MASK) != static_cast<std::uint32_t>(thread.seen_id)) return;
         guest.put<std::uint32_t>(entry + offset, (word & FUTEX_WAITERS) | FUTEX_OWNER_DIED);

@@ -52,7 +52,7 @@ std::string command_to_go_on(const Report& report, const VerifyArguments& argume
     else if (exploring.watchdog != episodes::SeedsArguments().watchdog)
         command += " --watchdog " + option_text(watchdog);
     // A failure that was cut short may have come after that many runs.
-    if (report.exit_code() == ExitCode::Undecided)
+    if (report.exit_code() == harness::ExitCode::Undecided)
         return fmt::format(
             "{} --max-runs {}", command,
             std::max(report.runs_for_verdict, report.lacks_only_runs() ? 0 : 2 * report.runs()));
@@ -74,7 +74,7 @@ Result<Options> options_of(const VerifyArguments& arguments) {
             fmt::format("found no {}; expected a command such as: lockstep verify redis "
                         "--worker ./worker --copies 2 --check ./check",
                         options.workers.empty() ? "--worker" : "--check"));
-    if (arguments.services.size() > 1 || std::ranges::count(arguments.services, "") > 0)
+    if (arguments.services.size() > 1 || std::ranges::contains(arguments.services, ""))
         return cli::error_of(
             "--service: found several commands, or an empty one; expected one, such as --service "
             "./server. Start any other service with --server-command");
@@ -202,13 +202,13 @@ void search(Report& report, Runner& runner, const VerifyArguments& arguments) {
     progress.finish();
     line.finish();
     if (report.coverage.all().left > 0 || !report.coverage.is_listed ||
-        report.exit_code() == ExitCode::Undecided)
+        report.exit_code() == harness::ExitCode::Undecided)
         report.coverage.go_on = command_to_go_on(report, arguments);
 }
 
 }  // namespace
 
-ExitCode run_verify(const VerifyArguments& arguments) {
+harness::ExitCode run_verify(const VerifyArguments& arguments) {
     const episodes::SeedsArguments& exploring = arguments.exploring;
     const auto fail = [](const Error& error) { return episodes::live_error(error, "verify"); };
     const auto options = options_of(arguments);
@@ -258,7 +258,7 @@ bool merges_searches(const gate::command::MergeArguments& arguments) {
            });
 }
 
-ExitCode merge_searches(const gate::command::MergeArguments& arguments) {
+harness::ExitCode merge_searches(const gate::command::MergeArguments& arguments) {
     auto merged = merged_report(arguments.directories, arguments.partial);
     if (!merged) return cli::bad_input(merged.error());
     Report& report = merged.value();
@@ -277,7 +277,7 @@ bool replays_application(const repro::command::ReplayArguments& arguments) {
     return is_application_repro(arguments.file);
 }
 
-ExitCode replay_application(const repro::command::ReplayArguments& arguments) {
+harness::ExitCode replay_application(const repro::command::ReplayArguments& arguments) {
     ApplicationRepro repro;
     return episodes::replay_episode(arguments, repro);
 }
@@ -286,7 +286,7 @@ bool shrinks_application(const repro::command::ShrinkArguments& arguments) {
     return is_application_repro(cli::path_of(arguments.scenario));
 }
 
-ExitCode shrink_application(const repro::command::ShrinkArguments& arguments) {
+harness::ExitCode shrink_application(const repro::command::ShrinkArguments& arguments) {
     return episodes::shrink_episode(arguments, std::make_shared<ApplicationRepro>());
 }
 

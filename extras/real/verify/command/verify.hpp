@@ -31,13 +31,13 @@ struct VerifyArguments {
     std::string junit;
 };
 
-ExitCode run_verify(const VerifyArguments& arguments);
+harness::ExitCode run_verify(const VerifyArguments& arguments);
 
 bool merges_searches(const gate::command::MergeArguments& arguments);
-ExitCode merge_searches(const gate::command::MergeArguments& arguments);
+harness::ExitCode merge_searches(const gate::command::MergeArguments& arguments);
 bool replays_application(const repro::command::ReplayArguments& arguments);
-ExitCode replay_application(const repro::command::ReplayArguments& arguments);
+harness::ExitCode replay_application(const repro::command::ReplayArguments& arguments);
 bool shrinks_application(const repro::command::ShrinkArguments& arguments);
-ExitCode shrink_application(const repro::command::ShrinkArguments& arguments);
+harness::ExitCode shrink_application(const repro::command::ShrinkArguments& arguments);
 
 }  // namespace lockstep::real::verify::command

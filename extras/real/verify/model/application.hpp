@@ -89,7 +89,7 @@ struct Application {
         return is_service(program) ? service : commands.at(program / copies);
     }
     bool allows(FaultKind kind) const {
-        return kind == FaultKind::Overlap || std::ranges::count(kinds, family_of(kind)) > 0;
+        return kind == FaultKind::Overlap || std::ranges::contains(kinds, family_of(kind));
     }
     bool allows_waits() const { return allows(FaultKind::Pause) || allows(FaultKind::Late); }
     Duration longest_recovery() const { return own_longest_recovery.value_or(calm.longest_pause); }

@@ -12,7 +12,7 @@ std::vector<std::string> options_that_limit(const Runner& runner, const Episode&
                                             Outcome outcome) {
     const auto has = [&](bool (*is_kind)(FaultKind), sim::FaultKind timed,
                          Duration longer_than = {}) {
-        return std::ranges::count(episode.faults, timed, &sim::Fault::kind) > 0 ||
+        return std::ranges::contains(episode.faults, timed, &sim::Fault::kind) ||
                std::ranges::any_of(episode.choices.faults, [&](const RequestFault& fault) {
                    return is_kind(fault.kind) && fault.lasts > longer_than;
                });
@@ -33,7 +33,7 @@ std::vector<std::string> options_that_limit(const Runner& runner, const Episode&
                 episode.choices.faults,
                 [&](const RequestFault& fault) { return family_of(fault.kind) == kind; }) ||
             (kind == FaultKind::Restart &&
-             std::ranges::count(episode.faults, sim::FaultKind::CrashKill, &sim::Fault::kind) > 0))
+             std::ranges::contains(episode.faults, sim::FaultKind::CrashKill, &sim::Fault::kind)))
             all.push_back(fmt::format("If you accept that risk, leave `{}` out of --faults.",
                                       traits_of(kind).name));
     const Application& application = runner.subject.application;

@@ -102,7 +102,7 @@ void add_shard(Report& report, ShardValue json) {
         report.listed_kinds.insert(std::move(kind));
     if (report.limits.empty()) report.limits = json["limits"].text();
     for (std::string& limit : json["lowered"].texts())
-        if (std::ranges::count(report.lowered, limit) == 0)
+        if (!std::ranges::contains(report.lowered, limit))
             report.lowered.push_back(std::move(limit));
     report.has_reasons = json.has("missing_kinds");
     if (!report.has_reasons) return;

@@ -76,8 +76,7 @@ Lists lists_of(const ApplicationRepro& repro) {
     return lists;
 }
 
-std::optional<Error> read_lists(const Lists& lists, const ReproFile& file,
-                                ApplicationRepro& repro) {
+Result<void> read_lists(const Lists& lists, const ReproFile& file, ApplicationRepro& repro) {
     const auto wrong = [&](const char* key, const std::string& found, const char* expected) {
         return file.wrong(key, expected, found);
     };
@@ -90,7 +89,7 @@ std::optional<Error> read_lists(const Lists& lists, const ReproFile& file,
     Choices& choices = repro.episode.choices;
     for (const std::string& text : lists.starts)
         if (Duration& start = repro.episode.starts.emplace_back();
-            scenario::parse(text, start) || start < Duration() || start > longest_span_of_repro)
+            !scenario::parse(text, start) || start < Duration() || start > longest_span_of_repro)
             return wrong("episode.starts", text, "0s to 720h");
     for (const std::string& text : lists.faults) {
         const auto fault = fault_in(text, programs);
@@ -112,7 +111,7 @@ std::optional<Error> read_lists(const Lists& lists, const ReproFile& file,
     }
     for (const std::string& text : lists.evidence)
         repro.episode.evidence.push_back(number_in(text, 16));
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
@@ -129,27 +128,27 @@ std::string ApplicationRepro::text() const {
     return file_of(copy, lists).text(newest_format);
 }
 
-std::optional<Error> ApplicationRepro::read(const std::string& path) {
+Result<void> ApplicationRepro::read(const std::string& path) {
     Lists lists;
     subject.application.calm.longest_pause = {};
     ReproFile file = file_of(*this, lists);
-    if (auto error = file.read(path, newest_format)) return error;
+    if (auto done = file.read(path, newest_format); !done) return done;
     if (subject.options.workers.empty()) return file.wrong("live.worker_1", "a command");
-    if (auto error = read_lists(lists, file, *this)) return error;
+    if (auto done = read_lists(lists, file, *this); !done) return done;
     if (episode.clients < 1 || episode.clients > most_programs)
         return file.wrong("episode.clients", "1 to 25");
     lists = lists_of(*this);
     edited = file.content_now() != file.content;
     migrate_faults(*this, programs_in(*this));
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> ApplicationRepro::prepare(const std::string& path) {
+Result<void> ApplicationRepro::prepare(const std::string& path) {
     const auto made = subject_of(subject.options);
     if (!made) return Error{"[live]: " + made.error().message, path, options_line};
     const CalmPace calm = std::exchange(subject, made.value()).application.calm;
     subject.application.calm = calm;
-    return unplayable_fault(*this, path, episode.faults, [&](const sim::FaultPlan& faults) {
+    return check_playable(*this, path, episode.faults, [&](const sim::FaultPlan& faults) {
         Episode shorter = episode;
         shorter.faults = faults;
         return why_episode_cannot_play(subject, shorter);

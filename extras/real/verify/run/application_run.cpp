@@ -162,7 +162,7 @@ private:
     }
 
     static bool has_active_fault(const FaultPlayer& player) {
-        return std::ranges::count(player.played(), never, &PlayedFault::to) > 0;
+        return std::ranges::contains(player.played(), never, &PlayedFault::to);
     }
 
     /// What the workers get beyond --for.
@@ -447,7 +447,7 @@ RunResult play_once(const Subject& subject, const Episode& episode, const Episod
         result = ApplicationRun(subject, episode, *engine, patience).run(files);
     } catch (...) {
         result.error = caught_error();
-        if (std::ranges::count(subject.setup.parts, "mysql", &Setup::name) > 0)
+        if (std::ranges::contains(subject.setup.parts, "mysql", &Setup::name))
             result.error += mysql_advice(result.error);
     }
     if (engine == nullptr) return result;

@@ -63,7 +63,7 @@ std::string counted_faults(const std::vector<std::string>& words) {
         const auto count = std::ranges::count(words, one);
         const std::string text =
             count == 1 || !one.starts_with("the ") ? one : fmt::format("{} ({} times)", one, count);
-        if (std::ranges::count(all, text) == 0) all.push_back(text);
+        if (!std::ranges::contains(all, text)) all.push_back(text);
     }
     return listed(all);
 }
@@ -100,8 +100,8 @@ private:
         std::vector<std::uint64_t> all;
         for (const Hint* hint : surplus_of(failure_.observed, *nearest_)) {
             const bool has_other_reply =
-                std::ranges::count(passed, hint->request, &Hint::request) > 0 &&
-                std::ranges::count(passed, hint->signature, &Hint::signature) == 0;
+                std::ranges::contains(passed, hint->request, &Hint::request) &&
+                !std::ranges::contains(passed, hint->signature, &Hint::signature);
             const bool has_further_sender =
                 hint->changes &&
                 senders_of(failure_.observed, hint->signature) >
@@ -232,10 +232,10 @@ private:
         for (const Hint* hint : missing) {
             // These texts are excerpts, so equal ones may stand for different requests.
             const bool has_like =
-                std::ranges::count(failure_.observed.hints, hint->text, &Hint::text) > 0;
+                std::ranges::contains(failure_.observed.hints, hint->text, &Hint::text);
             const std::string text =
                 fmt::format("{}`{}`", has_like ? "another request like " : "", hint->text);
-            if (std::ranges::count(texts, text) == 0) texts.push_back(text);
+            if (!std::ranges::contains(texts, text)) texts.push_back(text);
         }
         if (texts.empty()) return;
         sentences_.push_back("The run that passes also has " + listed(texts) + ".");

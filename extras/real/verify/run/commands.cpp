@@ -128,7 +128,7 @@ std::string unreached_text(const Site& site, std::size_t first_machine, std::siz
                           "{} is outside the simulation, which nothing leaves. Use "
                           "localhost, or a variable such as REDIS_URL or DATABASE_URL.",
                           target);
-            if (lines.size() < 3 && std::ranges::count(lines, line) == 0) lines.push_back(line);
+            if (lines.size() < 3 && !std::ranges::contains(lines, line)) lines.push_back(line);
         }
     return lines.empty() ? "" : "\n" + joined(lines, "\n");
 }

@@ -11,7 +11,7 @@ constexpr std::size_t most_questions = 10'000;
 
 void add_touch(std::vector<Touch>& all, const Request& request) {
     if (all.size() < most_touches &&
-        std::ranges::count(all, request.question, &Touch::question) == 0)
+        !std::ranges::contains(all, request.question, &Touch::question))
         all.push_back(touch_of(request));
 }
 

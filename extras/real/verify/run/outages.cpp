@@ -38,7 +38,7 @@ void Outages::set_links(const Traffic::Hit& hit) {
         sandbox::Link back;
         for (const Active& one : active_) {
             if (one.hit.fault.program != hit.fault.program ||
-                std::ranges::count(targets_of(one.hit), target) == 0)
+                !std::ranges::contains(targets_of(one.hit), target))
                 continue;
             out.refuses = true;
             if (is_silent(one.hit.fault.kind)) out.is_cut = back.is_cut = true;

@@ -22,7 +22,7 @@ bool is_plain(const std::string& line) {
 bool names_error(std::string_view line) {
     if (line.starts_with("at ") || is_unindented_frame(line)) return false;
     for (const char* word : {"Exception:", "Error:", "error:", "SQLSTATE", "panic"})
-        if (line.find(word) != line.npos) return true;
+        if (line.contains(word)) return true;
     return false;
 }
 
@@ -33,7 +33,7 @@ bool tells_of_dead_thread(std::string_view line) {
          {"Exception in thread", "exception in thread", "Exception ignored in thread",
           "terminated with exception", "' panicked at", ") panicked at",
           "Task exception was never retrieved", "UnhandledPromiseRejection"})
-        if (line.find(words) != line.npos) return true;
+        if (line.contains(words)) return true;
     return false;
 }
 
@@ -98,7 +98,7 @@ void Output::read(sandbox::Channel& channel, bool is_muted) {
         const bool is_unfinished = is_cut && &line == &lines.back();
         const std::string shown = is_unfinished ? site_.secrets.hidden_in_start(line) : line;
         last_.add(shown);
-        if (wanted && is_unfinished && line.find(*wanted) != line.npos)
+        if (wanted && is_unfinished && line.contains(*wanted))
             unfinished_ = {site_.happenings.size(), line};
         if (wanted && line.contains(*wanted))
             tell_failure(site_.secrets.hidden(shown));
@@ -121,7 +121,7 @@ void Output::finish_forbidden_line(sandbox::Channel& channel) {
     const Time end = world.now() + milliseconds(1).ns;
     std::string rest;
     try {
-        while (rest.find('\n') == rest.npos && channel.is_open() && world.now() < end) {
+        while (!rest.contains('\n') && channel.is_open() && world.now() < end) {
             world.run_until(end);
             rest += channel.receive();
         }

@@ -66,7 +66,7 @@ std::string few_words_of(const Wording& text, const Secrets& secrets) {
 void add_names(Request& request, const std::vector<std::string>& names) {
     for (const std::string& name : names)
         if (const std::uint64_t hash = hash_of_name(name);
-            request.names.size() < most_names && std::ranges::count(request.names, hash) == 0)
+            request.names.size() < most_names && !std::ranges::contains(request.names, hash))
             request.names.push_back(hash);
 }
 

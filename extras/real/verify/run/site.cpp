@@ -39,7 +39,7 @@ sandbox::Started Site::start(const std::string& command, std::size_t machine) co
         if (machine == application.programs() && group.primary() > 0)
             std::iter_swap(first, first + 1);
     }
-    sandbox::Launch launch = real::launch_of(command, name_of(machine), subject.setup, servers);
+    sandbox::Launch launch = launch_of(command, name_of(machine), subject.setup, servers);
     if (!application.service.empty() && machine < application.programs())
         launch.environment = overlaid(
             launch.environment,

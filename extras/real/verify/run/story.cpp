@@ -51,8 +51,7 @@ bool has_error(const Request& request) {
 
 bool loads_script(const Request& request) {
     const std::string text = in_lower_case(request.text);
-    return text.find("script load ") != text.npos || text.find("eval ") != text.npos ||
-           text.find("eval_ro ") != text.npos;
+    return text.contains("script load ") || text.contains("eval ") || text.contains("eval_ro ");
 }
 
 /// Returns the first errors that their program never gets past: the same request does not succeed

@@ -67,16 +67,16 @@ Result<std::vector<Setup>> servers_of(const Options& options) {
 Result<std::vector<FaultKind>> kinds_named(const std::vector<std::string>& words) {
     std::vector<std::string> names;
     std::vector<FaultKind> kinds;
-    const bool has_usual = words.empty() || std::ranges::count(words, "default") > 0;
+    const bool has_usual = words.empty() || std::ranges::contains(words, "default");
     for (std::size_t i = 0; i < optional_kinds; ++i) {
         names.emplace_back(fault_table.at(i).name);
         if ((has_usual && is_usual(static_cast<FaultKind>(i))) ||
-            std::ranges::count(words, names.back()) > 0)
+            std::ranges::contains(words, names.back()))
             kinds.push_back(static_cast<FaultKind>(i));
     }
     names.emplace_back("default");
     for (const std::string& word : words)
-        if (std::ranges::count(names, word) == 0 && (word != "none" || words.size() > 1))
+        if (!std::ranges::contains(names, word) && (word != "none" || words.size() > 1))
             return Error{fmt::format("--faults: found '{}'; expected some of {}, or only none",
                                      word, joined(names)),
                          {}};
@@ -103,7 +103,7 @@ Result<Application> application_of(const Options& options) {
     if (is_blank(options.check) || std::ranges::any_of(options.workers, is_blank))
         return Error{"found an empty --worker or --check; expected a command", {}};
     for (const std::string& text : options.fail_on)
-        if (is_blank(text) || text.find('\n') != text.npos)
+        if (is_blank(text) || text.contains('\n'))
             return Error{
                 "--fail-on: found an empty text, or several lines; expected a part of one line, "
                 "as in --fail-on 'ASSERTION FAILED'",

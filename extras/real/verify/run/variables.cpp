@@ -12,7 +12,7 @@
 #include <span>
 #include <string_view>
 
-namespace lockstep::adapter {
+namespace lockstep::real::verify {
 namespace {
 
 using Variables = std::vector<std::string>;
@@ -34,7 +34,7 @@ bool is_in_scripts(std::string_view text, const std::string& command) {
     for (std::vector<std::string> left{command}; !left.empty();) {
         const std::string script = std::move(left.back());
         left.pop_back();
-        if (script.find(text) != script.npos) return true;
+        if (script.contains(text)) return true;
         for (std::size_t end = 0, at = 0;
              (at = script.find_first_not_of(separators, end)) != script.npos;) {
             end = script.find_first_of(separators, at);
@@ -84,8 +84,8 @@ sandbox::Launch launch_of(const std::string& command, const std::string& machine
     // pkg/flags/flag.go of etcd 3.4 and 3.5.
     if (given.contains("ETCDCTL_ENDPOINTS") && is_in_scripts("--endpoints", command))
         all = real::overlaid(all, {"ETCDCTL_ENDPOINTS"});
-    std::erase_if(all, [](const std::string& entry) { return entry.find('=') == entry.npos; });
+    std::erase_if(all, [](const std::string& entry) { return !entry.contains('='); });
     return {.command = real::in_shell(filled).command, .environment = all, .joins_errors = true};
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::real::verify

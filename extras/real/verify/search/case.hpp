@@ -25,7 +25,7 @@ struct Origin {
 using From = std::shared_ptr<const Origin>;
 
 /// A run without a fault that comes from no other one.
-struct FaultFree {
+struct Calm {
     enum class Kind : std::uint8_t {
         InTurn,    ///< the workers start one after the other
         Shuffled,  ///< latencies keep changing
@@ -99,7 +99,7 @@ struct Priority {
 
 /// One run that the search may try.
 struct Case {
-    std::variant<FaultFree, FaultAt, EarlyEnd, Swap, OtherRoute, RandomSeed> what;
+    std::variant<Calm, FaultAt, EarlyEnd, Swap, OtherRoute, RandomSeed> what;
     Priority priority;
     std::uint64_t key = 0;                    ///< the same for cases that give the same run
     Duration longest_wait = Duration::max();  ///< lowered if a control run fails after its waits

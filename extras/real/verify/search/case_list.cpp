@@ -337,9 +337,9 @@ void CaseList::add_representative(const Source& source, const Hint& hint, std::u
 }
 
 void CaseList::add_fault_free() {
-    using enum FaultFree::Kind;
-    const auto add = [&](FaultFree::Kind kind, std::size_t number, Lane lane) {
-        frontier_.add({FaultFree{kind, number},
+    using enum Calm::Kind;
+    const auto add = [&](Calm::Kind kind, std::size_t number, Lane lane) {
+        frontier_.add({Calm{kind, number},
                        {lane},
                        hash_words(hash_name("free"), static_cast<std::uint64_t>(kind), number)});
     };
@@ -361,14 +361,14 @@ void CaseList::add_after(const Case& one, const Episode& episode, const Observed
         if (run.recovery) origin.overtime = run.recovery->given;
         return source_of(std::move(origin), run);
     };
-    const auto after_fault_free = [&](const FaultFree& what) {
+    const auto after_fault_free = [&](const Calm& what) {
         const Source calm = source(one.key, 0);
-        if (what.kind == FaultFree::Kind::InTurn || what.kind == FaultFree::Kind::OneCopy)
+        if (what.kind == Calm::Kind::InTurn || what.kind == Calm::Kind::OneCopy)
             frontier_.add_unlisted(Lane::LookAlikes, run.more_places);
-        if (what.kind == FaultFree::Kind::Serial) add_after_serial(calm);
-        if (what.kind == FaultFree::Kind::Ahead) add_after_lead(calm, what.number);
-        if (what.kind == FaultFree::Kind::InTurn) add_after_turns(calm, what.number);
-        for (std::size_t i = 0; what.kind == FaultFree::Kind::OneCopy && i < run.places.size(); ++i)
+        if (what.kind == Calm::Kind::Serial) add_after_serial(calm);
+        if (what.kind == Calm::Kind::Ahead) add_after_lead(calm, what.number);
+        if (what.kind == Calm::Kind::InTurn) add_after_turns(calm, what.number);
+        for (std::size_t i = 0; what.kind == Calm::Kind::OneCopy && i < run.places.size(); ++i)
             add_all_faults(calm, i,
                            {Lane::LookAlikes, second_choice + rank_of(calm.relevance_at(i))});
     };
@@ -542,8 +542,8 @@ Episode CaseList::episode_of(const Case& one, std::size_t servers) const {
         episode.choices.order.assign(from.steps.begin(), from.steps.begin() + turn);
         return episode;
     };
-    const auto of_fault_free = [&](const FaultFree& what) {
-        using enum FaultFree::Kind;
+    const auto of_fault_free = [&](const Calm& what) {
+        using enum Calm::Kind;
         if (what.kind == InTurn || what.kind == Ahead)
             return in_turn(application_, what.number, first_);
         Episode episode = together(application_);

@@ -209,7 +209,7 @@ bool Controls::is_own(std::size_t server) const {
 /// True if a server was killed, and an equally late check without faults prints another complaint.
 bool Controls::has_lost_data(const Episode& episode, const Observed& failure) {
     if (std::ranges::none_of(episode.choices.faults, kills_server, &RequestFault::kind) &&
-        std::ranges::count(episode.faults, sim::FaultKind::CrashKill, &sim::Fault::kind) == 0)
+        !std::ranges::contains(episode.faults, sim::FaultKind::CrashKill, &sim::Fault::kind))
         return false;
     Episode control = led_by(application_, 0, {});
     control.check_at = failure.checked_at;
@@ -231,7 +231,7 @@ Controls::Blame Controls::blame(Case& one, const Episode& episode, const RunResu
     if (const auto blame = blame_clocks(episode)) return *blame;
     const Duration checked_at = failure.observed.checked_at;
     if (passes_with_check_at(checked_at)) return {};
-    if (std::ranges::count(episode.faults, sim::FaultKind::ClockStep, &sim::Fault::kind) > 0 &&
+    if (std::ranges::contains(episode.faults, sim::FaultKind::ClockStep, &sim::Fault::kind) &&
         passes_with_idle_steps(episode, checked_at))
         return {};
     const std::vector<Duration> waits = waits_in(episode);

@@ -165,7 +165,7 @@ void FollowUp::judge_first_skip() {
     const Unskipped* const again = unskipped_run({}, together(parts_.application), parts_.first);
     if (again == nullptr) return;
     if (again->hangs) parts_.ledger.excuse_by_skip(again->episode, again->played);
-    if (Case one{FaultFree(), {Lane::Likeliest}};
+    if (Case one{Calm(), {Lane::Likeliest}};
         is_users_objection(again->played.result.verdict.outcome))
         judge_unskipped(one, *again);
 }

@@ -44,7 +44,7 @@ void CaseList::add_infrastructure(const Source& source) {
         std::ranges::none_of(application_.kinds, is_of_infrastructure))
         return;
     for (std::size_t leader = 0; leader < application_.workers(); leader += application_.copies)
-        frontier_.add({FaultFree{FaultFree::Kind::Ahead, leader},
+        frontier_.add({Calm{Calm::Kind::Ahead, leader},
                        {Lane::Infrastructure, static_cast<std::uint32_t>(leader)},
                        hash_words(hash_name("ahead"), leader)});
 }

@@ -155,7 +155,7 @@ std::string Ledger::recovery_text(bool has_news) const {
                "their rounds in that time, which may just overwrite the evidence. Add "
                "--longest-recovery 0s to make this a failure. If the check only misses work, let "
                "it demand less.";
-    const bool may_hide = std::ranges::count(report_.set_aside, more_rounds, &Finding::group) > 0;
+    const bool may_hide = std::ranges::contains(report_.set_aside, more_rounds, &Finding::group);
     return fmt::format(
         "The check passes later: after {}, the workers needed longer than --for to recover. If "
         "that is soon enough, set --for {}. If not, or if the check has seen harm that further "

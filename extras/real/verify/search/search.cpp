@@ -216,7 +216,7 @@ private:
             --report_.other_runs;
             first->processor = {};
             if (has_failed) first->repeats = true;
-            ledger_.add_case({FaultFree(), {Lane::Likeliest}}, together(application_), *first);
+            ledger_.add_case({Calm(), {Lane::Likeliest}}, together(application_), *first);
         }
         // Continue if the fault-free run passed. With `keeps_going`, also continue if it failed.
         // But never continue after a hang, because each further run would take a simulated day.

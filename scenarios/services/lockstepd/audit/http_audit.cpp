@@ -279,7 +279,7 @@ void HttpAudit::check_form(const Record& record, const Answer& answer, bool at_o
     const bool fitting_status =
         call.verb == Verb::Bad
             ? answer.status == call.refusal && at_once
-            : std::ranges::count(usual, answer.status) > 0 ||
+            : std::ranges::contains(usual, answer.status) ||
                   (record.asks_too_much && answer.status == 400) ||
                   (call.is_at_limits && (answer.status == 400 || answer.status == 413));
     LOCKSTEP_DEMAND(kinds::answer_is_well_formed, fitting_status, "{}", told(record, answer));

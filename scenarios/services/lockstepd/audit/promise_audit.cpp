@@ -93,7 +93,7 @@ void HttpAudit::check_listing(const Record& record, const Answer& answer) {
     for (const auto& [name, token] : answer.locks) {
         const LockId lock = scene_.claims.lock_called(name);
         const Claim* claim = scene_.claims.grant(lock, token);
-        const bool its_own = claim != nullptr && std::ranges::count(sessions, claim->session) > 0;
+        const bool its_own = claim != nullptr && std::ranges::contains(sessions, claim->session);
         LOCKSTEP_DEMAND(kinds::http1_renewal_tells_truth, its_own,
                         "{}, with {}, which it has not got", told(record, answer), name);
         confirms(record, answer, {lock, token});
@@ -135,7 +135,7 @@ bool HttpAudit::may_be_revoked(const Call& renewal, sim::SimTime sent) const {
         const Grant& grant = item.first.first;
         const Claim* claim = scene_.claims.grant(grant.first, grant.second);
         return claim != nullptr && item.second.unrefused > 0 && claim->ended >= sent &&
-               std::ranges::count(sessions, claim->session) > 0;
+               std::ranges::contains(sessions, claim->session);
     });
 }
 

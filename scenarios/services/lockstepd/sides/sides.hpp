@@ -51,7 +51,7 @@ std::string enumerator_name(Enum value) {
     std::string_view name = number < signatures.size() ? signatures[number] : ")]";
     name = name.substr(name.rfind(':') + 1);
     name.remove_suffix(1);
-    return name.find(')') == name.npos ? std::string(name) : std::to_string(number);
+    return !name.contains(')') ? std::string(name) : std::to_string(number);
 }
 
 inline std::string in_ms(auto span) {

@@ -250,8 +250,9 @@ TEST_CASE("data: a rotated file without a pause keeps its time and its damage") 
     CHECK(minutes_of(whole) == 10);
     CHECK(unreadable_line(whole) == 0);
     CHECK(unreadable_line(single(lockstep::logs::read_series({cut, end}, {}))) == 1);
-    CHECK_FALSE(lockstep::logs::read_series({start, cut}, {}).ok());
-    CHECK_FALSE(lockstep::logs::read_series({end, folder.write("other.txt", "bye\n")}, {}).ok());
+    CHECK_FALSE(lockstep::logs::read_series({start, cut}, {}).has_value());
+    CHECK_FALSE(
+        lockstep::logs::read_series({end, folder.write("other.txt", "bye\n")}, {}).has_value());
 }
 
 }  // namespace lockstep::test::program_logs

@@ -90,7 +90,7 @@ TEST_CASE("data: lockstep probe writes what lockstep data reads, also when it is
     CHECK(read.code == 0);
     CHECK(says(read, "round trips  lockstep-probe"));
     folder.interrupt("probe --for 1h --ping 127.0.0.1:1 --out cut.txt");
-    CHECK(folder.read("cut.txt").find("\nend ") != std::string::npos);
+    CHECK(folder.read("cut.txt").contains("\nend "));
     refuses("probe --for 1s --ping nowhere", "write HOST:PORT");
     refuses("probe --for 1s --ping 127.0.0.1:99999", "1 to 65535");
     refuses("probe --for 1s --out /nowhere/p.txt", "--out: cannot be written");

@@ -44,25 +44,24 @@ std::vector<std::int64_t> lengths(const Series& series) {
 std::uint64_t skipped(const Series& series, const std::string& words) {
     std::uint64_t lines = 0;
     for (const auto& one : series.skipped)
-        if (one.why.find(words) != std::string::npos) lines += one.lines;
+        if (one.why.contains(words)) lines += one.lines;
     return lines;
 }
 
 bool notes(const Series& series, const std::string& words) {
-    return std::ranges::any_of(series.notes, [&](const std::string& note) {
-        return note.find(words) != std::string::npos;
-    });
+    return std::ranges::any_of(series.notes,
+                               [&](const std::string& note) { return note.contains(words); });
 }
 
 void refused(const std::string& text, int line, const std::string& why,
              const ReadOptions& options = {}) {
     const auto all = lockstep::logs::read_text("log", text, options);
     INFO(text.substr(0, 300));
-    REQUIRE_FALSE(all.ok());
+    REQUIRE_FALSE(all.has_value());
     INFO(all.error().message);
     CHECK(all.error().file == "log");
     CHECK(all.error().line == line);
-    CHECK(all.error().message.find(why) != std::string::npos);
+    CHECK(all.error().message.contains(why));
 }
 
 ReadOptions with_unit(const std::string& unit) {
@@ -107,14 +106,14 @@ TEST_CASE("data: a unified log without safepoints has its pauses read") {
         "[1700ms][info][gc] y: Pause Mark End 0.125ms\n"
         "[3.000s][info][gc] GC(2) Pause Young 3M->1M(9M) 1.0m",
         {});
-    REQUIRE(all.ok());
+    REQUIRE(all.has_value());
     CHECK(lengths(all.value().front()) == std::vector<std::int64_t>{250'500 * us, 125 * us});
     CHECK(notes(all.value().front(), "-Xlog:safepoint"));
 }
 
 TEST_CASE("data: the default log of ZGC says that it shows no pauses") {
     const auto all = lockstep::logs::read_series({sample("zgc.log")}, {});
-    REQUIRE_FALSE(all.ok());
+    REQUIRE_FALSE(all.has_value());
     CHECK(all.error().line == 1);
     CHECK(all.error().message.find("ZGC stops the program too") == 0);
 }
@@ -159,7 +158,7 @@ TEST_CASE("data: a table's column has its unit in its name, and its times") {
     }
     const auto alone =
         lockstep::logs::read_text("log", "time,seconds\n1772352000,\n1772352060,2.5\n", {});
-    REQUIRE(alone.ok());
+    REQUIRE(alone.has_value());
     CHECK(lengths(alone.value().front()) == std::vector<std::int64_t>{2'500 * ms});
     // To the end of the last of them.
     CHECK(alone.value().front().observed.ns == 62'500 * ms);
@@ -169,13 +168,13 @@ TEST_CASE("data: a table's column has its unit in its name, and its times") {
         "id,started_at,ended_at,duration_s\n7,2026-03-01T12:00:00Z,2026-03-01T12:00:09Z,9\n"
         "8,2026-03-02T12:00:00Z,2026-03-02T12:00:03Z,3\n",
         {});
-    REQUIRE(spreadsheet.ok());
+    REQUIRE(spreadsheet.has_value());
     CHECK(spreadsheet.value().front().timed);
     CHECK(spreadsheet.value().front().observed.ns == (86'400 + 3) * s);
     CHECK(notes(spreadsheet.value().front(), "'started_at'"));
     const auto by_hand = lockstep::logs::read_text(
         "log", "time,pause_ms\n2026-01-03 03:12,7\n2026-01-03 03:14,9\n", {});
-    REQUIRE(by_hand.ok());
+    REQUIRE(by_hand.has_value());
     CHECK(by_hand.value().front().observed.ns == 120 * s + 9 * ms);
     refused("a,b\n1,2\n", 1, "which column has the lengths; choose one with --column: a, b");
     refused("time,a_ms,b_ms\n1772352000,1,2\n", 1, "which column has the lengths");
@@ -188,7 +187,7 @@ TEST_CASE("data: numbers carry a unit, or are given one") {
     const std::vector<std::int64_t> expected{1'500 * us, 20 * us, 62'500 * ms};
     CHECK(lengths(only("numbers.txt")) == expected);
     const auto all = lockstep::logs::read_text("log", "pause\n1\n2.5e-1\n", with_unit("s"));
-    REQUIRE(all.ok());
+    REQUIRE(all.has_value());
     CHECK(lengths(all.value().front()) == std::vector<std::int64_t>{s, 250 * ms});
     refused("1\n2\n", 1, "no unit");
     refused("1ms\n-2ms\n", 2, "negative");
@@ -236,7 +235,7 @@ TEST_CASE("data: jHiccup's counts are reckoned back, and that is said") {
     std::ifstream in(sample("hdr.hlog"));
     std::string text{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
     const auto all = lockstep::logs::read_text("log", "#[Logged with jHiccup 2.0.10]\n" + text, {});
-    REQUIRE(all.ok());
+    REQUIRE(all.has_value());
     CHECK(notes(all.value().front(), "calculated the original stops"));
 }
 
@@ -311,7 +310,7 @@ TEST_CASE("data: a lost lease counts once, and over the turn of a year") {
         "I1231 23:50:00.000000       1 leaderelection.go:260] successfully acquired lease a\n"
         "I1231 23:55:00.000000       1 leaderelection.go:260] something\n",
         {});
-    REQUIRE(none.ok());  // that none was lost is worth knowing
+    REQUIRE(none.has_value());  // that none was lost is worth knowing
     CHECK(none.value().front().points.empty());
     CHECK(none.value().front().observed.ns == 300 * s);
 }
@@ -334,7 +333,7 @@ TEST_CASE("data: files follow each other by their times") {
     std::ofstream(second) << "[2026-03-01T10:00:00.000+0000][info][gc] GC(2) Pause Young 3.0ms\n"
                              "[2026-03-01T10:00:05.000+0000][info][gc] GC(3) Pause Young 4.0ms\n";
     const auto all = lockstep::logs::read_series({second, first}, {});
-    REQUIRE(all.ok());
+    REQUIRE(all.has_value());
     REQUIRE(all.value().size() == 1);
     const Series& series = all.value().front();
     CHECK(lengths(series) == std::vector<std::int64_t>{ms, 2 * ms, 3 * ms, 4 * ms});
@@ -345,7 +344,7 @@ TEST_CASE("data: files follow each other by their times") {
     CHECK(lockstep::logs::wall_time_at(series, series.points.back().at)->ns ==
           1'772'359'205'000 * ms - 4 * ms);
     const auto summary = lockstep::logs::summarise({second, first}, {});
-    REQUIRE(summary.ok());
+    REQUIRE(summary.has_value());
     CHECK(summary.value().front().histogram.count() == 4);
     CHECK(summary.value().front().histogram.longest().at == series.points.back().at);
     std::filesystem::remove(first);
@@ -383,7 +382,7 @@ TEST_CASE("data: bad input is said with its place") {
                                                    "1.0: Total time for which application threads "
                                                    "were stopped: 0.5 seconds\n",
                                                {});
-    REQUIRE(cut.ok());
+    REQUIRE(cut.has_value());
     CHECK(skipped(cut.value().front(), "zeros") == 1);
 }
 
@@ -423,7 +422,7 @@ TEST_CASE("data: real logs have the stops that are known of them") {
         const auto summary = lockstep::logs::summarise(
             {std::string(places::source_dir) + "/tests/extras/advisor/logs/recorded/" + known.file},
             {});
-        REQUIRE(summary.ok());
+        REQUIRE(summary.has_value());
         const auto& histogram = summary.value().front().histogram;
         CHECK(histogram.count() == known.count);
         CHECK(histogram.longest().length.ns == known.longest);

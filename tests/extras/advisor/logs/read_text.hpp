@@ -17,7 +17,8 @@ inline Result<std::vector<Series>> read_text(const std::string& name, std::strin
     auto one = read_log_file(name, source, bytes.size(), options, true);
     if (!one) return one.error();
     if (const auto& error = one.value().nothing_found) return *error;
-    if (auto error = unused_option(one.value().parts, options)) return *std::move(error);
+    if (const auto done = refuse_unused_options(one.value().parts, options); !done)
+        return done.error();
     std::vector<Series> all;
     for (Summary& summary : combine(one.value().parts, true))
         all.push_back(std::move(summary.series));

@@ -103,7 +103,7 @@ TEST_CASE("tables: the same outages give the same series in every form") {
         const std::string text = table_text(outages, prng);
         const auto read = lockstep::logs::read_text("table", text, {});
         INFO("seed " << seed << "\n" << text.substr(0, 900) << (read ? "" : read.error().message));
-        REQUIRE(read.ok());
+        REQUIRE(read.has_value());
         const lockstep::logs::Series& series = read.value().front();
         std::vector<Outage> found;
         for (const lockstep::logs::Point& point : series.points) {

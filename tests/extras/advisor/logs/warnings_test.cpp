@@ -179,7 +179,7 @@ TEST_CASE("data: a monitor beside a collector's log adds only the pauses of the 
         if (seed % 3 > 1) std::swap(files[0], files[1]);
         INFO("seed " << seed << "\n" << logs.both.substr(0, 2'000));
         const auto read = lockstep::logs::read_series(files, {});
-        REQUIRE(read.ok());
+        REQUIRE(read.has_value());
         REQUIRE(read.value().size() == 1);
         std::vector<std::int64_t> found;
         for (const lockstep::logs::Point& point : read.value()[0].points)

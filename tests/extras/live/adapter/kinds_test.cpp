@@ -67,8 +67,8 @@ void require_lock_results(const std::vector<LockCase>& cases, bool is_real = fal
     for (std::size_t i = 0; i < cases.size(); ++i) {
         const std::string out = folder.read(std::to_string(i) + ".sh.out");
         INFO(out);
-        if (out.find("is not installed") != out.npos ||
-            out.find("cannot be run here: it is about wrong clocks") != out.npos) {
+        if (out.contains("is not installed") ||
+            out.contains("cannot be run here: it is about wrong clocks")) {
             skipped(out);
             continue;
         }
@@ -78,7 +78,7 @@ void require_lock_results(const std::vector<LockCase>& cases, bool is_real = fal
         for (const auto& row : report.at("situations")) {
             // That is the right answer on such a machine, and it is not a pass.
             if (row.at("text").get<std::string>().find("the machine stalled") != out.npos) continue;
-            CHECK(cases[i].results.find(row.at("result").get<std::string>()) != out.npos);
+            CHECK(cases[i].results.contains(row.at("result").get<std::string>()));
             CHECK(row.at("advice").get<std::string>().find(cases[i].advice) != out.npos);
             for (const auto& trial : row.at("trials")) compare_with_check(folder, trial);
         }

@@ -50,8 +50,8 @@ struct Sketch {
                std::optional<std::int64_t> confirmed, std::int64_t told) {
         Hold& one = trace.holds.emplace_back(Hold{client.number, ms(asked), ms(granted)});
         if (confirmed)
-            one.confirmations.push_back(
-                {client.number, Verb::Check, ms(*confirmed), ms(*confirmed) + 1, Answer::Ok});
+            one.confirmations.push_back({client.number, real::Verb::Check, ms(*confirmed),
+                                         ms(*confirmed) + 1, real::Answer::Ok});
         one.ended = ms(told);
         one.ending = Hold::Ending::Told;
         return one;
@@ -110,7 +110,8 @@ TEST_CASE("explore-rules: a pause excuses a slow hand-over, unless it hits the h
         run.hold(party_b, 200, granted, granted + 1, granted + 10).wanted = ms(200);
         if (paused.number != party_a.number) {
             run.trace.holds.front().ending = Hold::Ending::Released;
-            run.trace.calls.push_back({0, Verb::Release, ms(1'000), ms(1'001), Answer::Ok});
+            run.trace.calls.push_back(
+                {0, real::Verb::Release, ms(1'000), ms(1'001), real::Answer::Ok});
         }
         run.trace.faults.push_back({Fault::Kind::Pause, paused.number, ms(500), ms(90'000)});
         return judge_hand_overs(run.trace, run.setup).outcome;
@@ -204,9 +205,9 @@ TEST_CASE("explore-rules: a waiter's token must exceed that of a client that has
     one_lease.setup.renews = false;
     CHECK_FALSE(one_lease.objects());
     one_lease.trace.holds.back().confirmations.push_back(
-        {1, Verb::Check, ms(6'100), ms(6'101), Answer::Ok});
+        {1, real::Verb::Check, ms(6'100), ms(6'101), real::Answer::Ok});
     CHECK(one_lease.outcome() == Outcome::BadToken);
-    waiter.confirmations.push_back({1, Verb::Check, ms(9'000), ms(9'001), Answer::Ok});
+    waiter.confirmations.push_back({1, real::Verb::Check, ms(9'000), ms(9'001), real::Answer::Ok});
     CHECK(run.outcome() == Outcome::BadToken);
 }
 
@@ -324,7 +325,7 @@ TEST_CASE("explore-rules: a fault long ago does not hide a stolen lock or a need
     Sketch run;
     run.fault(Kind::Reset, party_a, 1'000, 1'000, {party_n1});
     run.hold(party_a, 2'000, 2'001, 4'500, 4'600).ending = Hold::Ending::Released;
-    run.trace.calls.push_back({0, Verb::Release, ms(4'600), ms(4'601), Answer::Ok});
+    run.trace.calls.push_back({0, real::Verb::Release, ms(4'600), ms(4'601), real::Answer::Ok});
     run.hold(party_a, 9'000, 9'001, 9'002, 9'200);
     run.hold(party_b, 9'000, 9'100, 9'101, 9'500).ending = Hold::Ending::None;
     CHECK(run.outcome() == Outcome::TwoHolders);

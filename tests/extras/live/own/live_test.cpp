@@ -33,13 +33,13 @@ TEST_CASE("live: a client that was cut off or paused writes too late, unless it 
         folder.lockstep_says(test + (real::live::why_no_networks().empty() ? " --faults cut" : ""));
     INFO(late.out);
     CHECK(late.code == 1);
-    CHECK(late.out.find("wrote after its lease was over") != std::string::npos);
-    CHECK(late.out.find("FENCE-2") != std::string::npos);
-    CHECK(late.out.find("; none overwrote") == std::string::npos);
+    CHECK(late.out.contains("wrote after its lease was over"));
+    CHECK(late.out.contains("FENCE-2"));
+    CHECK(!late.out.contains("; none overwrote"));
     const Answer careful = folder.lockstep_says(test + " --careful");
     INFO(careful.out);
     CHECK(careful.code == 0);
-    CHECK(careful.out.find("; none overwrote") != std::string::npos);
+    CHECK(careful.out.contains("; none overwrote"));
 }
 
 TEST_CASE("live: etcd serves clients, and goes on while its leader is paused", "[long]") {
@@ -48,8 +48,8 @@ TEST_CASE("live: etcd serves clients, and goes on while its leader is paused", "
     const Answer answer = folder.lockstep_says("live etcd --careful --run-for 5s --fault-for 2s");
     INFO(answer.out);
     CHECK(says(answer, "etcd 3."));
-    CHECK(answer.out.find("was paused, and went on at") != std::string::npos);
-    CHECK(answer.out.find("; none overwrote") != std::string::npos);
+    CHECK(answer.out.contains("was paused, and went on at"));
+    CHECK(answer.out.contains("; none overwrote"));
 }
 
 TEST_CASE("live: a client that is cut off from ZooKeeper loses its lock in time", "[long]") {
@@ -60,8 +60,8 @@ TEST_CASE("live: a client that is cut off from ZooKeeper loses its lock in time"
     if (says(answer, "does not allow")) return;  // no network namespaces here
     INFO(answer.out);
     CHECK(answer.code == 0);
-    CHECK(answer.out.find("was cut off, and connected again at") != std::string::npos);
-    CHECK(answer.out.find("; none overwrote") != std::string::npos);
+    CHECK(answer.out.contains("was cut off, and connected again at"));
+    CHECK(answer.out.contains("; none overwrote"));
 }
 
 TEST_CASE("live: without checks, the store is to blame for a late write of a careful client",
@@ -72,7 +72,7 @@ TEST_CASE("live: without checks, the store is to blame for a late write of a car
         "live redis --careful --fencing none --aim holder --fault-for 2s --ttl 1s --run-for 3s");
     INFO(answer.out);
     CHECK(answer.code == 1);
-    CHECK(answer.out.find("The store accepted a late write") != std::string::npos);
+    CHECK(answer.out.contains("The store accepted a late write"));
 }
 
 TEST_CASE("live: the model, too, pauses a careful holder between its check and its write",
@@ -102,11 +102,11 @@ TEST_CASE("live: a service that runs already is asked before it is written to", 
     const std::string end = "redis-cli -p $port keys '*'; kill $server; wait $server";
     const Answer refused = shell(server + test + end);
     INFO(refused.out);
-    CHECK(refused.out.find("this service is not empty (entries: 1)") != std::string::npos);
-    CHECK(refused.out.find("exit 2") != std::string::npos);
+    CHECK(refused.out.contains("this service is not empty (entries: 1)"));
+    CHECK(refused.out.contains("exit 2"));
     const Answer denied =
         shell(server + "redis-cli -p $port acl setuser default -exists; " + test + end);
-    CHECK(denied.out.find("NOPERM") != std::string::npos);
+    CHECK(denied.out.contains("NOPERM"));
     for (const std::string password : {"right", "wrong"}) {
         folder.write("password", password + "\n");
         std::string commands = server + "redis-cli -p $port config set requirepass right; ";
@@ -116,10 +116,10 @@ TEST_CASE("live: a service that runs already is asked before it is written to", 
     const Answer done =
         shell(server + std::string(test).replace(test.find(" 2>&1"), 0, " --yes") + end);
     INFO(done.out);
-    CHECK(done.out.find("names that begin with lockstep-live") != std::string::npos);
-    CHECK(done.out.find("Nothing went wrong") != std::string::npos);
-    CHECK(done.out.find("exit 0") != std::string::npos);
-    CHECK(done.out.find("theirs") != std::string::npos);
+    CHECK(done.out.contains("names that begin with lockstep-live"));
+    CHECK(done.out.contains("Nothing went wrong"));
+    CHECK(done.out.contains("exit 0"));
+    CHECK(done.out.contains("theirs"));
 }
 
 TEST_CASE("live: nothing remains after kill -9", "[long]") {

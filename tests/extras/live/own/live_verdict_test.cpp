@@ -123,13 +123,13 @@ TEST_CASE("live: a distant etcd is accepted, and a missing one gets no hint abou
     access.endpoints = {"127.0.0.1:" + std::to_string(ntohs(address.sin_port))};
     const auto etcd = etcd_factory()(access);
     const std::string refused =
-        etcd->await_answer([] { return false; }, {}).value_or(Error{}).message;
+        etcd->await_answer([] { return false; }, {}).error_or(Error{}).message;
     CHECK(refused.contains("connect"));
     CHECK(!refused.contains("password"));
     REQUIRE(::listen(listener, 4) == 0);
     const Child server = Child::function([&]() -> int { serve_from_afar(listener); });
     ::close(listener);
-    CHECK_FALSE(etcd->await_answer([] { return false; }).has_value());
+    CHECK(etcd->await_answer([] { return false; }));
     CHECK(etcd->version() == "etcd 3.5.16");
 }
 

@@ -35,7 +35,7 @@ real::live::EpisodeRepro sample_repro() {
 
 Result<real::live::EpisodeRepro> loaded(const std::string& path) {
     real::live::EpisodeRepro repro;
-    if (const auto error = repro.read(path)) return *error;
+    if (const auto done = repro.read(path); !done) return done.error();
     return repro;
 }
 
