@@ -11,7 +11,7 @@ std::string objection_to(auto&& check) {
     try {
         check();
         return "";
-    } catch (const Objection& objection) {
+    } catch (const AuditViolation& objection) {
         return std::string(objection.kind().name);
     }
 }

@@ -191,7 +191,7 @@ std::string text_of(const std::any& value) {
 }
 
 std::string end_of(tools::testing::IdealWorld& world) {
-    if (world.has_failed()) return "fails: " + world.objections().front().kind;
+    if (world.has_failed()) return "fails: " + world.violations().front().kind;
     std::string text = "ends: " + text_of(world.store.key_named("key").value);
     for (const std::string& effect : world.store.effects()) text += " " + effect;
     for (const std::type_info* type : {&typeid(Count), &typeid(List)})
