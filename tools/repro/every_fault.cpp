@@ -49,9 +49,8 @@ ExplainedStep* step_of_fault(Explanation& told, const Chronicle& log, const Span
 void decide_no_earlier(Explanation& told, const Chronicle& log, ExplainedStep* last_fault) {
     const auto marked = std::ranges::find(told.story, true, &ExplainedStep::decisive);
     if (last_fault == nullptr || marked == told.story.end() || &*marked >= last_fault) return;
-    const auto* note = std::get_if<harness::MessageLine>(&log.at(marked->position).what);
-    if (note != nullptr &&
-        (note->note == world::NoteKind::Breach || note->note == world::NoteKind::BadRecord))
+    if (log.note(marked->position, world::NoteKind::Breach) != nullptr ||
+        log.note(marked->position, world::NoteKind::BadRecord) != nullptr)
         return;
     marked->decisive = false;
     last_fault->decisive = true;
@@ -68,10 +67,6 @@ void insert_step(Explanation& told, ExplainedStep step) {
     told.story.insert(place, std::move(step));
 }
 
-void add_to_cause(Explanation& told, const std::string& sentence) {
-    told.cause += (told.cause.empty() ? "" : " ") + sentence;
-}
-
 /// Names the faults in the cause. The story shows more of them than a sentence can hold.
 void name_in_cause(Explanation& told, const std::vector<std::string>& faults, bool are_needed) {
     constexpr std::size_t most_named = 6;
@@ -79,7 +74,7 @@ void name_in_cause(Explanation& told, const std::vector<std::string>& faults, bo
         faults.size() == 1 ? "one fault" : text::counted(faults.size(), "fault");
     const std::string which =
         faults.size() > most_named ? ", which the story shows" : ": " + joined(faults, "; ");
-    add_to_cause(told,
+    add_sentence(told.cause,
                  fmt::format("It {} {}{}.", are_needed ? "needs" : "came after", count, which));
 }
 
@@ -125,7 +120,7 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     if (!names.empty())
         name_in_cause(told, names, is_proven);
     else if (std::ranges::none_of(std::views::iota(Place{0}, end), is_operated))
-        add_to_cause(told, "It needs no fault.");
+        add_sentence(told.cause, "It needs no fault.");
     return result;
 }
 
@@ -151,16 +146,11 @@ void add_planned_faults(Explanation& told, const harness::Outcome& outcome,
     if (waiting.size() > most_added_faults)
         left_out += waiting.size();
     else if (!waiting.empty())
-        add_to_cause(told, fmt::format("The repro also has {}, which had not begun by then.",
-                                       Phrases::listed(waiting)));
+        add_sentence(told.cause, fmt::format("The repro also has {}, which had not begun by then.",
+                                             Phrases::listed(waiting)));
     if (left_out > 0)
-        add_to_cause(told, fmt::format("The story leaves out {} of the repro's {} faults.",
-                                       left_out, sim::count_whole_faults(settings.plan)));
-}
-
-Explanation explain_repro(const harness::Outcome& outcome, const scenario::Resolved& settings,
-                          const properties::Violation& violation) {
-    return explain_repro(outcome, settings, violation, true);
+        add_sentence(told.cause, fmt::format("The story leaves out {} of the repro's {} faults.",
+                                             left_out, sim::count_whole_faults(settings.plan)));
 }
 
 Explanation explain_repro(const harness::Outcome& outcome, const scenario::Resolved& settings,

@@ -12,13 +12,11 @@ namespace lockstep::repro {
 void add_planned_faults(Explanation& told, const harness::Outcome& outcome,
                         const scenario::Resolved& settings, bool is_minimal);
 
-/// Like explain(), for a repro. Shrinking has left only the faults that its failure needs.
+/// Like explain(), for a repro. Set `is_minimal` if shrinking or trial runs have shown that the
+/// failure needs every fault. The explanation then says "It needs 2 faults" instead of "It came
+/// after 2 faults".
 Explanation explain_repro(const harness::Outcome& outcome, const scenario::Resolved& settings,
-                          const properties::Violation& violation);
-/// Like the overload above. Set `is_minimal` if trial runs have shown that the failure needs every
-/// fault. The explanation then says "It needs 2 faults" instead of "It came after 2 faults".
-Explanation explain_repro(const harness::Outcome& outcome, const scenario::Resolved& settings,
-                          const properties::Violation& violation, bool is_minimal);
+                          const properties::Violation& violation, bool is_minimal = true);
 /// Like explain(), for a run of any scenario. Finds the needed faults by running it again.
 Explanation explain_with_faults(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                                 const properties::Violation& violation,

@@ -59,12 +59,9 @@ Pinpoint pinpoint(const scenario::Scenario& scenario, const harness::Outcome& ou
 /// per mille.
 std::pair<std::uint64_t, std::uint64_t> interval_95(std::uint64_t failed, std::uint64_t runs);
 
-/// Returns a bar chart of the failure rates, and the result in one sentence.
+/// Returns a bar chart of the failure rates, and the result in one sentence. Unless it is `whole`,
+/// the chart has only the first and the last bar and those around the jump.
 std::string pinpoint_text(const Pinpoint& pinpoint, const std::vector<std::string>& process_names,
-                          const text::Paint& paint = {}, std::size_t width = 0);
-/// The same, with only the first and the last bar and those around the jump.
-std::string short_pinpoint_text(const Pinpoint& pinpoint,
-                                const std::vector<std::string>& process_names,
-                                const text::Paint& paint, std::size_t width);
+                          const text::Paint& paint = {}, std::size_t width = 0, bool whole = true);
 
 }  // namespace lockstep::repro

@@ -67,8 +67,10 @@ bool is_telling(const Pinpoint& p, std::size_t i) {
     return i % (p.chances.size() / without_jump + 1) == 0;
 }
 
-std::string chart_text(const Pinpoint& p, const std::vector<std::string>& names,
-                       const text::Paint& paint, std::size_t width, bool whole) {
+}  // namespace
+
+std::string pinpoint_text(const Pinpoint& p, const std::vector<std::string>& names,
+                          const text::Paint& paint, std::size_t width, bool whole) {
     std::string out = fmt::format("{:>10}  {:>6}  {:>9}\n", "from", "fails", "95%");
     for (std::size_t i = 0; i < p.chances.size(); ++i) {
         if (!whole && !is_telling(p, i)) {
@@ -86,18 +88,6 @@ std::string chart_text(const Pinpoint& p, const std::vector<std::string>& names,
     }
     out += "\n" + text::wrapped(verdict(p, names), 0, width, paint, text::Tone::Strong) + "\n";
     return out;
-}
-
-}  // namespace
-
-std::string pinpoint_text(const Pinpoint& p, const std::vector<std::string>& names,
-                          const text::Paint& paint, std::size_t width) {
-    return chart_text(p, names, paint, width, true);
-}
-
-std::string short_pinpoint_text(const Pinpoint& p, const std::vector<std::string>& names,
-                                const text::Paint& paint, std::size_t width) {
-    return chart_text(p, names, paint, width, false);
 }
 
 }  // namespace lockstep::repro

@@ -4,6 +4,7 @@
 #include "core/base/joined.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "scenarios/format/scenario_values.hpp"
+#include "support/text/lists.hpp"
 #include "tools/repro/command/contrast_figures.hpp"
 
 #include <algorithm>
@@ -88,10 +89,7 @@ std::vector<harness::CatalogueFile> claim_files() {
     for (const harness::CatalogueFile& file : harness::embedded_files("claims"))
         numbered.emplace_back(claim_of(std::string(file.name)).value().number, file);
     std::ranges::stable_sort(numbered, {}, [](const auto& one) { return one.first; });
-    std::vector<harness::CatalogueFile> files;
-    files.reserve(numbered.size());
-    for (const auto& [number, file] : numbered) files.push_back(file);
-    return files;
+    return mapped(numbered, [](const auto& one) { return one.second; });
 }
 
 }  // namespace lockstep::repro::command

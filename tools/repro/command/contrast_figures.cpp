@@ -4,6 +4,7 @@
 #include "harness/result/effects.hpp"
 #include "harness/services.hpp"
 #include "sim/envelope.hpp"
+#include "support/text/lists.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
@@ -123,10 +124,7 @@ void ContrastMeter::on_message(sim::SimTime /*at*/, const sim::Envelope& message
 }
 
 std::vector<std::string> contrast_figure_names() {
-    std::vector<std::string> names;
-    names.reserve(contrast_columns.size());
-    for (const ContrastColumn& column : contrast_columns) names.emplace_back(column.name);
-    return names;
+    return mapped(contrast_columns, [](const auto& one) { return std::string(one.name); });
 }
 
 std::string_view contrast_figure_heading(std::string_view name) {

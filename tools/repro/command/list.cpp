@@ -50,14 +50,13 @@ std::string one_line(const harness::CatalogueFile& file) {
     return line;
 }
 
-Result<std::string> stories_text(const std::vector<harness::CatalogueFile>& files,
-                                 const Paint& paint) {
+std::string stories_text(const std::vector<harness::CatalogueFile>& files, const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (const auto& file : files) table.row({{std::string(file.name)}, {one_line(file)}});
     return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
-Result<std::string> scenarios_text(const Paint& paint) {
+std::string scenarios_text(const Paint& paint) {
     std::vector<harness::CatalogueFile> files = harness::catalogue_files();
     const auto variants = std::erase_if(
         files, [](const auto& file) { return file.name.ends_with(scenario::variant_suffix); });
@@ -65,12 +64,12 @@ Result<std::string> scenarios_text(const Paint& paint) {
     if (harness::tests_only_lockstep()) files = harness::embedded_files("catalogue");
     if (harness::default_service() == "raft")
         for (const auto& file : harness::embedded_files("adversaries")) files.push_back(file);
-    auto text = stories_text(files, paint);
-    if (!text || variants == 0) return text;
+    std::string text = stories_text(files, paint);
+    if (variants == 0) return text;
     const auto add = [&text](const std::string& words) {
-        text.value() += "  " + text::wrapped(words, 2, text::width_for(STDOUT_FILENO)) + "\n";
+        text += "  " + text::wrapped(words, 2, text::width_for(STDOUT_FILENO)) + "\n";
     };
-    text.value() += "\n";
+    text += "\n";
     add(fmt::format("Of the scenarios that test raft, {} also run as NAME{}.", variants,
                     scenario::variant_suffix));
     for (const auto& file : files)
@@ -80,15 +79,15 @@ Result<std::string> scenarios_text(const Paint& paint) {
 }
 
 /// Each incident is followed by its repair.
-Result<std::string> incidents_text(const Paint& paint) {
+std::string incidents_text(const Paint& paint) {
     return stories_text(harness::embedded_files("incidents"), paint);
 }
 
-Result<std::string> troubles_text(const Paint& paint) {
+std::string troubles_text(const Paint& paint) {
     return stories_text(harness::embedded_files("troubles"), paint);
 }
 
-Result<std::string> claims_text(const Paint& paint) {
+std::string claims_text(const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (const auto& file : claim_files())
         table.row(
@@ -97,7 +96,7 @@ Result<std::string> claims_text(const Paint& paint) {
     return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
-Result<std::string> promises_text(const Paint& paint) {
+std::string promises_text(const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (const properties::NamedPromise& promise : properties::named_promises()) {
         const auto codes = mapped(promise.parts, properties::code_of);
@@ -115,7 +114,7 @@ std::string keys_text(const world::ServiceFace& face) {
     return joined(keys);
 }
 
-Result<std::string> services_text(const Paint& paint) {
+std::string services_text(const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (const auto& service : harness::services()) {
         table.row({{service.name}, {service.face.about}});
@@ -137,7 +136,7 @@ Result<std::string> services_text(const Paint& paint) {
     return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
-Result<std::string> faults_text(const Paint& paint) {
+std::string faults_text(const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (std::size_t i = 0; i < sim::fault_kinds; ++i) {
         const auto kind = static_cast<sim::FaultKind>(i);
@@ -148,7 +147,7 @@ Result<std::string> faults_text(const Paint& paint) {
     return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
-Result<std::string> properties_text(const Paint& paint) {
+std::string properties_text(const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (const auto id : properties::all_properties()) {
         const auto& property = properties::describe(id);
@@ -159,7 +158,7 @@ Result<std::string> properties_text(const Paint& paint) {
     return table.text(paint, "  ", text::width_for(STDOUT_FILENO));
 }
 
-Result<std::string> marks_text(const Paint& paint) {
+std::string marks_text(const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (std::size_t i = 0; i < harness::mark_count; ++i) {
         const auto mark = static_cast<harness::Mark>(i);
@@ -171,7 +170,7 @@ Result<std::string> marks_text(const Paint& paint) {
 struct ListGroup {
     const char* name;
     const char* about;
-    Result<std::string> (*text)(const Paint&);
+    std::string (*text)(const Paint&);
 };
 constexpr std::array groups{
     ListGroup{"claims", "what is commonly said about locks, and the run that shows it",
@@ -193,7 +192,7 @@ std::string overview_text(const Paint& paint) {
         others.row(
             {{fmt::format("{} list {}", text::program_word(harness::program_name()), group.name)},
              {group.about}});
-    return fmt::format("{}\n{}\n{}\n{}", paint(Tone::Strong, "claims"), claims_text(paint).value(),
+    return fmt::format("{}\n{}\n{}\n{}", paint(Tone::Strong, "claims"), claims_text(paint),
                        paint(Tone::Strong, "more"),
                        others.text(paint, "  ", text::width_for(STDOUT_FILENO)));
 }
@@ -217,10 +216,7 @@ ExitCode list(const ListArguments& arguments) {
     const auto paint = text::paint_for(STDOUT_FILENO);
     const auto* group = std::ranges::find_if(
         groups, [&](const ListGroup& one) { return arguments.group == one.name; });
-    const auto written =
-        group == groups.end() ? Result<std::string>(overview_text(paint)) : group->text(paint);
-    if (!written) return cli::bad_input(written.error());
-    fmt::print("{}", written.value());
+    fmt::print("{}", group == groups.end() ? overview_text(paint) : group->text(paint));
     return ExitCode::AsExpected;
 }
 

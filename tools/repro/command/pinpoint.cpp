@@ -131,8 +131,8 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
             return cli::bad_input(cli::error_of(why));
     }
     if (!html.is_standard_output())
-        fmt::print("{}", (arguments.verbose ? pinpoint_text : short_pinpoint_text)(
-                             found, outcome.process_names, paint, width));
+        fmt::print("{}",
+                   pinpoint_text(found, outcome.process_names, paint, width, arguments.verbose));
     return found.interrupted ? ExitCode::Undecided : ExitCode::AsExpected;
 }
 

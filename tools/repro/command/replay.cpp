@@ -28,9 +28,6 @@ namespace lockstep::repro::command {
 namespace {
 
 using harness::Status;
-using repro::Fingerprint;
-using repro::Replay;
-using repro::Repro;
 using text::Paint;
 using text::Tone;
 

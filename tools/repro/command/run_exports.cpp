@@ -19,8 +19,7 @@ Result<Exports> Exports::open(const RunArguments& arguments) {
 }
 
 bool Exports::take_standard_output() const {
-    return std::ranges::any_of(
-        files_, [](const cli::OutputFile& file) { return file.is_standard_output(); });
+    return std::ranges::any_of(files_, &cli::OutputFile::is_standard_output);
 }
 
 bool Exports::close() {

@@ -49,7 +49,7 @@ void Chronicle::add_holds(const properties::RunState& state) {
                           std::min(place_of(hold.suspended), noticed), noticed,
                           workers_.of(client, hold.session, hold.group)});
     }
-    std::ranges::sort(holds_, {}, [](const HoldTale& h) { return std::min(h.granted, h.told); });
+    std::ranges::sort(holds_, {}, &HoldTale::began);
     for (std::size_t i = 0; i < holds_.size(); ++i) holds_of_[holds_[i].session].push_back(i);
 }
 
@@ -63,9 +63,7 @@ Place Chronicle::of_ordinal(std::uint64_t ordinal) const {
 }
 
 Place Chronicle::last_by(sim::SimTime time) const {
-    const auto after = std::upper_bound(
-        outcome_.log.begin(), outcome_.log.end(), time,
-        [](sim::SimTime t, const harness::LoggedEvent& logged) { return t < logged.at; });
+    const auto after = std::ranges::upper_bound(outcome_.log, time, {}, &harness::LoggedEvent::at);
     if (after == outcome_.log.begin()) return nowhere;
     return static_cast<Place>(after - outcome_.log.begin()) - 1;
 }
@@ -92,7 +90,7 @@ const HoldTale* Chronicle::hold(FencingToken token, Place before, LockId lock) c
     const HoldTale* last = nullptr;
     for (const HoldTale& hold : holds_) {
         if (hold.token != token || (lock && hold.lock != lock)) continue;
-        if (std::min(hold.granted, hold.told) <= before) last = &hold;
+        if (hold.began() <= before) last = &hold;
     }
     return last;
 }
@@ -125,6 +123,11 @@ const LeaderTale* Chronicle::leader_at(Place place) const {
         if (best == nullptr || best->term < leader.term) best = &leader;
     }
     return best;
+}
+
+bool Chronicle::elected_between(Place from, Place to) const {
+    return std::ranges::any_of(
+        leaders_, [&](const LeaderTale& leader) { return from < leader.from && leader.from < to; });
 }
 
 Place Chronicle::still_since(sim::ProcessId process, Place place) const {
@@ -233,10 +236,7 @@ void Chronicle::on(Place place, const sim::ProcessStarted&) {
 }
 void Chronicle::on(Place place, const sim::ProcessStopped&) {
     const sim::ProcessId who = process(place);
-    SpanTale down;
-    down.process = who;
-    down.from = place;
-    downs_.push_back(down);
+    downs_.push_back({who, place});
     for (LeaderTale& leader : leaders_)
         if (leader.server == who && leader.to == nowhere) leader.to = place;
 }
@@ -253,25 +253,14 @@ void Chronicle::on(Place place, const sim::DeadlinePassed& e) {
         session->second.passed = place;
 }
 void Chronicle::on(Place place, const sim::FaultStarted& e) {
-    SpanTale fault;
-    fault.process = process(place);
-    fault.from = place;
-    fault.fault = e.fault;
-    faults_.push_back(fault);
+    faults_.push_back({process(place), place, nowhere, {}, e.fault});
 }
 void Chronicle::on(Place place, const sim::FaultEnded& e) {
     for (SpanTale& fault : faults_)
         if (fault.fault == e.fault && fault.to == nowhere) fault.to = place;
 }
 void Chronicle::on(Place place, const sim::LinkTroubled& e) {
-    if (e.on) {
-        SpanTale trouble;
-        trouble.process = process(place);
-        trouble.peer = e.peer;
-        trouble.from = place;
-        troubles_.push_back(trouble);
-        return;
-    }
+    if (e.on) return troubles_.push_back({process(place), place, nowhere, e.peer});
     for (SpanTale& trouble : troubles_)
         if (trouble.process == process(place) && trouble.peer == e.peer && trouble.to == nowhere)
             trouble.to = place;

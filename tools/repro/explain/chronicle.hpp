@@ -68,6 +68,9 @@ struct HoldTale {
     /// When the client noticed this. Later than `belief_end` if it did not notice its deadline.
     Place noticed = nowhere;
     sim::ProcessId worker = {};  ///< for its name: `client`, or one of its workers
+
+    /// Some services report no grants. The hold then begins when its client learns of it.
+    Place began() const { return granted != nowhere ? granted : told; }
 };
 
 struct PauseTale {
@@ -159,6 +162,8 @@ public:
     sim::ProcessId worker_of(SessionId session) const;
     /// Returns the leader with the highest term at that place, or null if no server leads.
     const LeaderTale* leader_at(Place place) const;
+    /// True if a leader was elected after the one place and before the other.
+    bool elected_between(Place from, Place to) const;
     /// If the process is stopped or fully paused at the place, returns where that began. Otherwise
     /// returns `nowhere`.
     Place still_since(sim::ProcessId process, Place place) const;

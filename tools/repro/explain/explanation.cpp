@@ -321,6 +321,17 @@ std::string sentence(std::string text) {
     return last == '.' ? text : text + ".";
 }
 
+/// Returns where the assumption that excuses the violation was first broken, or `nowhere`.
+Place excusing_break(const Telling& t) {
+    const auto& need = t.violation.excused_by;
+    if (!need) return nowhere;
+    for (const Place place : t.log.broken()) {
+        const auto* broken = t.log.world_event<sim::AssumptionBroken>(place);
+        if (broken->assumption == need->assumption && broken->kind == need->kind) return place;
+    }
+    return nowhere;
+}
+
 /// Says what excuses the violation, and for an assumption what broke it, and when. Returns an empty
 /// string if nothing excuses the violation.
 std::string excuse(const Telling& t) {
@@ -330,30 +341,14 @@ std::string excuse(const Telling& t) {
         fmt::format("the assumption {} for {}s, which {} needs, was broken",
                     properties::to_string(need->assumption), properties::to_string(need->kind),
                     properties::code_of(t.violation.id));
-    for (const Place place : t.log.broken()) {
-        const auto* broken = t.log.world_event<sim::AssumptionBroken>(place);
-        if (broken->assumption != need->assumption || broken->kind != need->kind) continue;
-        text += " at " + t.words.when(place);
-        for (const SpanTale& fault : t.log.faults())
-            if (fault.from <= place && t.log.time(fault.from) == t.log.time(place))
-                return text + fmt::format(" by the fault \"{}\"",
-                                          t.words.fault(fault.fault, fault.process));
-        if (t.log.process(place)) text += " by " + t.words.who(place);
-        return text;
-    }
-    return text;
-}
-
-void tell_excuse(Telling& t) {
-    if (!t.violation.excused_by) return;
-    for (const Place place : t.log.broken()) {
-        const auto* broken = t.log.world_event<sim::AssumptionBroken>(place);
-        if (broken->assumption != t.violation.excused_by->assumption ||
-            broken->kind != t.violation.excused_by->kind)
-            continue;
-        t.step(place, Rank::Needed);
-        return;
-    }
+    const Place place = excusing_break(t);
+    if (place == nowhere) return text;
+    text += " at " + t.words.when(place);
+    for (const SpanTale& fault : t.log.faults())
+        if (fault.from <= place && t.log.time(fault.from) == t.log.time(place))
+            return text +
+                   fmt::format(" by the fault \"{}\"", t.words.fault(fault.fault, fault.process));
+    return t.log.process(place) ? text + " by " + t.words.who(place) : text;
 }
 
 /// A server that reads its messages late may be the reason why a time limit has passed.
@@ -377,7 +372,7 @@ std::string facts_of_cause(const Telling& t) {
     std::string text = evidence_first
                            ? sentence(t.broke == t.violation.evidence ? capital(t.broke) : t.broke)
                            : "";
-    if (!t.pivot.empty()) text += (text.empty() ? "" : " ") + sentence(t.pivot);
+    add_sentence(text, sentence(t.pivot));
     return text;
 }
 
@@ -428,7 +423,7 @@ bool tell_service(Telling& t, const Causality& causes) {
         tell_facts(t);
     }
     if (tell_lost_grant(t)) {
-        tell_excuse(t);
+        t.step(excusing_break(t), Rank::Needed);
         return true;
     }
     tell_missing_renewal(t);
@@ -439,7 +434,7 @@ bool tell_service(Telling& t, const Causality& causes) {
     if (concern != properties::Concern::Safety) tell_overload(t);
     show_relied_on(t);
     tell_successor(t, causes);
-    tell_excuse(t);
+    t.step(excusing_break(t), Rank::Needed);
     fill_up(t, causes);
     return false;
 }

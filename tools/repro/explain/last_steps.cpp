@@ -82,8 +82,7 @@ std::vector<Place> unfinished_change(const Chronicle& log) {
         if (!kind.empty() &&
             kinds.emplace(own ? log.process(place) : sim::ProcessId(), kind).second)
             places.push_back(own ? origin_of_members(log, place) : place);
-        const auto* note = std::get_if<harness::MessageLine>(&log.at(place).what);
-        const bool is_state = note != nullptr && note->note == world::NoteKind::Standstill;
+        const bool is_state = log.note(place, world::NoteKind::Standstill) != nullptr;
         if (is_state) places.push_back(place);
         operated = operated || is_state || kind == events::ChangeTold::name;
     }
@@ -235,12 +234,12 @@ Explanation tell_last_events(const harness::Outcome& outcome, const scenario::Re
         if (!out.cause.empty() && settings.shards == 1)
             out.cause += open_change(log, words, active);
     }
-    if (!history.empty()) out.cause += (out.cause.empty() ? "" : " ") + std::string(history_words);
+    if (!history.empty()) add_sentence(out.cause, history_words);
     if (operated) out.cause = last_step_of_change(log, words);
     if (outcome.is_flooded) out.cause = flood_in(log, words);
     // A server of a mixed run notes its own crash.
-    if (const auto* note = std::get_if<harness::MessageLine>(&last.what);
-        active && !out.versions.empty() && note != nullptr && note->note == world::NoteKind::Breach)
+    if (const auto* note = log.note(log.size() - 1, world::NoteKind::Breach);
+        active && !out.versions.empty() && note != nullptr)
         out.cause = fmt::format("{} {}. {}", words.who(active), note->text,
                                 last_input(log, words, active, out.at, log.size() - 1));
     tell_versions(log, words, settings, out.cause, out);

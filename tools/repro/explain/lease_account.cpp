@@ -18,7 +18,6 @@ public:
         tell_steps();
         if (!unconfirmed() && !unbound() && !timers_kept() && !early() && !renewed_too_late())
             undisturbed();
-        if (account_.decisive != nowhere) t_.decide(account_.decisive);
         return account_;
     }
 
@@ -69,16 +68,22 @@ private:
     }
     Place ends() const { return session_.ended != nowhere ? session_.ended : t_.at; }
 
+    void blame(Place decisive, const char* bug) {
+        account_.flawed = true;
+        account_.looks_like = bug;
+        t_.decide(decisive);
+    }
+
+    void show_answered(const RenewalTale& renewal, Rank rank) {
+        t_.step(renewal.sent, rank,
+                fmt::format("sends a renewal, which {} answers at {} as leader of term {}",
+                            t_.name(renewal.server), when(renewal.answered), renewal.term.value));
+    }
+
     void tell_steps() {
         if (session_.opened != nowhere) t_.step(session_.opened, Rank::Aside);
         if (anchor_ != nullptr) {
-            t_.step(
-                anchor_->sent, Rank::Linked,
-                anchor_->answered == nowhere
-                    ? "sends a renewal"
-                    : fmt::format("sends a renewal, which {} answers at {} as leader of term {}",
-                                  t_.name(anchor_->server), when(anchor_->answered),
-                                  anchor_->term.value));
+            show_answered(*anchor_, Rank::Linked);
             t_.step(anchor_->answered, Rank::Aside);
         }
         if (proposal_ != nullptr) t_.step(proposal_->at, Rank::Linked);
@@ -107,9 +112,7 @@ private:
                     (successor == nullptr || leader.term < successor->term))
                     successor = &leader;
             if (successor == nullptr) continue;
-            account_.flawed = true;
-            account_.decisive = renewal.answered;
-            account_.looks_like = "a lease that was renewed without confirmation by a quorum";
+            blame(renewal.answered, "a lease that was renewed without confirmation by a quorum");
             account_.pivot = fmt::format(
                 "The renewal that {} sent at {} was answered at {} by {} as leader of term {}. But "
                 "{} had been elected for term {} at {}.",
@@ -137,7 +140,6 @@ private:
         for (Place place = log_.last_by(at); place != nowhere && log_.time(place) == at; --place) {
             const auto* applied = log_.event<events::Applied>(place);
             if (applied != nullptr && applied->index == session_.end_index) return applied->term;
-            if (place == 0) break;
         }
         return {};
     }
@@ -173,9 +175,8 @@ private:
             t_.step(renewal.answered, Rank::Needed);
         }
         if (why.empty()) return false;
-        account_.flawed = true;
-        account_.decisive = proposal_ != nullptr ? proposal_->at : session_.ended;
-        account_.looks_like = "an expiry whose term was not checked";
+        blame(proposal_ != nullptr ? proposal_->at : session_.ended,
+              "an expiry whose term was not checked");
         account_.pivot = fmt::format("The session of {} ended at {}, but {}.{}", client(),
                                      when(session_.ended), why, renewed_in_between());
         return true;
@@ -189,9 +190,7 @@ private:
                 renewal.sent != nowhere && renewal.term > session_.end_term)
                 last = &renewal;
         if (last == nullptr) return "";
-        t_.step(last->sent, Rank::Needed,
-                fmt::format("sends a renewal, which {} answers at {} as leader of term {}",
-                            t_.name(last->server), when(last->answered), last->term.value));
+        show_answered(*last, Rank::Needed);
         return fmt::format(
             " A renewal sent at {} had been answered at {} by {}, the leader of term {}.",
             when(last->sent), when(last->answered), t_.name(last->server), last->term.value);
@@ -216,9 +215,7 @@ private:
             return false;  // it was renewed since
         const Duration led = log_.time(proposal_->at) - log_.time(leader->from);
         if (led >= promised() || inherited(leader->server, leader->from)) return false;
-        account_.flawed = true;
-        account_.decisive = proposal_->at;
-        account_.looks_like = "a new leader that did not restart the lease timers";
+        blame(proposal_->at, "a new leader that did not restart the lease timers");
         account_.pivot = fmt::format(
             "{} had led for only {} when it proposed at {} to end {}'s lease of {}. A new leader "
             "does not know when a lease was last renewed, so it must give each session the full "
@@ -243,9 +240,7 @@ private:
         if (proposal_ == nullptr || since == nowhere) return false;
         const Duration passed = log_.time(proposal_->at) - log_.time(since);
         if (passed >= promised()) return false;
-        account_.flawed = true;
-        account_.decisive = proposal_->at;
-        account_.looks_like = "a lease that the leader ended too early";
+        blame(proposal_->at, "a lease that the leader ended too early");
         account_.pivot = fmt::format(
             "{} proposed the end of {}'s session at {}, only {} after {} had sent {} at {}{}. This "
             "is {} too early for a lease of {}.",
@@ -265,9 +260,8 @@ private:
         if (proposal_ == nullptr || last_answered_ == anchor_ || session_.ended > t_.at)
             return false;
         if (log_.time(session_.ended) - log_.time(last_answered_->sent) >= promised()) return false;
-        account_.flawed = true;
-        account_.decisive = last_answered_->answered;
-        account_.looks_like = "a renewal that was answered after the expiry had been proposed";
+        blame(last_answered_->answered,
+              "a renewal that was answered after the expiry had been proposed");
         account_.pivot = fmt::format(
             "{} proposed the end of {}'s session at {}. {} still answered a renewal at {}.",
             t_.name(proposal_->server), client(), when(proposal_->at),

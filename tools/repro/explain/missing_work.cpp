@@ -73,8 +73,7 @@ public:
         const Duration limit = t_.settings.workload.work_within.value_or(Duration{});
         const LockPhase phase{.from = t_.log.last_by(t_.violation.at - limit), .to = t_.at};
         const auto is_taken = [&](const HoldTale& hold) {
-            return std::min(hold.granted, hold.told) <= t_.at &&
-                   known_end(t_, hold) > middle(phase);
+            return hold.began() <= t_.at && known_end(t_, hold) > middle(phase);
         };
         if (phase.from >= t_.at || std::ranges::any_of(t_.log.holds(), is_taken)) return;
         t_.pivot = "Nobody held a lock.";
@@ -147,10 +146,9 @@ private:
         using enum LockPhase::State;
         std::vector<const HoldTale*> holds;
         for (const HoldTale& hold : t_.log.holds())
-            if (hold.lock == lock_ && std::min(hold.granted, hold.told) <= t_.at)
-                holds.push_back(&hold);
+            if (hold.lock == lock_ && hold.began() <= t_.at) holds.push_back(&hold);
         const auto begin_of = [&](std::size_t i) {
-            return i < holds.size() ? std::min(holds[i]->granted, holds[i]->told) : t_.at;
+            return i < holds.size() ? holds[i]->began() : t_.at;
         };
         std::vector<LockPhase> all;
         Place from = start();

@@ -76,8 +76,7 @@ void tell_reported_loss(Telling& t, const HoldTale& lost, Place renewed) {
 /// Returns false if the holder has not been paused since its last renewal.
 bool tell_long_pause(Telling& t, const HoldTale& lost, Place renewed) {
     for (Place place = t.at; place > renewed; --place) {
-        const auto* event = std::get_if<sim::WorldEvent>(&t.log.at(place).what);
-        if (std::get_if<sim::Paused>(event) == nullptr || t.log.process(place) != lost.client)
+        if (t.log.world_event<sim::Paused>(place) == nullptr || t.log.process(place) != lost.client)
             continue;
         t.pivot = fmt::format(
             "{} was paused at {}, {} after {}. Its lease is {}.", t.name(lost.worker),

@@ -10,7 +10,6 @@
 #include "tools/repro/story/worker_turns.hpp"
 
 #include <algorithm>
-#include <type_traits>
 #include <variant>
 
 namespace lockstep::repro {

@@ -9,6 +9,11 @@
 
 namespace lockstep::repro {
 
+/// Appends the sentence, with a space between. Does nothing if it is empty.
+inline void add_sentence(std::string& text, const std::string& sentence) {
+    if (!sentence.empty()) text += (text.empty() ? "" : " ") + sentence;
+}
+
 /// The wording of explanations. Describes an event as a predicate; its subject is the process.
 class Phrases {
 public:

@@ -2,7 +2,6 @@
 // and those from which a server took the state that was judged.
 #include "tools/repro/explain/telling.hpp"
 
-#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>

@@ -16,7 +16,7 @@ namespace {
 Place last_sign_of_life(const Telling& t, const HoldTale& hold, Place until) {
     // Some services do not report that a renewal has arrived. Each one that was sent then counts.
     const bool reports_arrivals = harness::is_own_service(t.settings.service);
-    Place last = std::min(hold.granted, hold.told);
+    Place last = hold.began();
     if (const SessionTale* session = t.log.session(hold.session))
         for (const RenewalTale& renewal : session->renewals)
             if (const Place heard = reports_arrivals ? renewal.received : renewal.sent;
@@ -58,8 +58,7 @@ bool blame_restarted_lease(Telling& t, const HoldTale& hold, Place until) {
     if (elections.empty() || t.last<events::LeaseInherited>(until, is_own) != nowhere) return false;
 
     const auto down = std::ranges::find_if(t.log.downs(), [&](const SpanTale& span) {
-        return span.process == hold.client && span.from > std::min(hold.granted, hold.told) &&
-               span.from <= until;
+        return span.process == hold.client && span.from > hold.began() && span.from <= until;
     });
     const bool is_dead = down != t.log.downs().end();
     t.about(hold);

@@ -51,10 +51,8 @@ bool blame_etcd_restore(Telling& t, const HoldTale& hold) {
     if (t.settings.service != "etcd" || hold.freed > t.at) return false;
     const Duration restored = world::restored_at.in(t.settings);
     for (Place place = 0; restored.ns > 0 && place < hold.freed; ++place) {
-        const auto* line = std::get_if<harness::MessageLine>(&t.log.at(place).what);
-        if (line == nullptr || line->note != world::NoteKind::Milestone ||
-            t.log.time(place) < sim::SimTime() + restored)
-            continue;
+        const harness::MessageLine* line = t.log.note(place, world::NoteKind::Milestone);
+        if (line == nullptr || t.log.time(place) < sim::SimTime() + restored) continue;
         if (place < hold.granted) return false;
         t.pivot = fmt::format("An operator restored etcd from a backup at {}, while {} held {}.",
                               t.words.when(place), t.name(hold.worker), t.words.lock(hold.lock));
@@ -80,7 +78,7 @@ public:
             older(), t_.words.when(older_.told), lock(), t_.words.in_brackets(older_.token),
             newer(), t_.words.when(t_.at), t_.words.in_brackets(newer_.token));
         t_.harm = harm();
-        t_.step(older_.granted != nowhere ? older_.granted : older_.told, Rank::Needed);
+        t_.step(older_.began(), Rank::Needed);
         t_.step(newer_.granted, Rank::Needed);
         t_.step(t_.at, Rank::Needed);
         t_.troubles({older_.client}, older_.told, t_.at, Rank::Linked);
@@ -139,9 +137,7 @@ private:
     }
 
     void granted_twice() {
-        const bool failover = std::ranges::any_of(log_.leaders(), [&](const LeaderTale& leader) {
-            return older_.granted < leader.from && leader.from < newer_.granted;
-        });
+        const bool failover = log_.elected_between(older_.granted, newer_.granted);
         t_.elections(older_.granted, t_.at, Rank::Linked);
         t_.pivot = fmt::format("{} was granted to {} although nothing had ended {}'s grant.",
                                lock(), newer(), older());
@@ -208,12 +204,11 @@ private:
 
     /// Returns where the client asked for the lock. If no request is found, returns `hold.told`.
     Place asked_for(const HoldTale& hold) const {
-        for (Place place = hold.told; place-- > 0;) {
-            const auto* asked = log_.event<events::AcquireCalled>(place);
-            if (asked != nullptr && asked->lock == hold.lock && log_.process(place) == hold.client)
-                return place;
-        }
-        return hold.told;
+        const Place asked =
+            t_.last<events::AcquireCalled>(hold.told, [&](const auto& e, Place place) {
+                return e.lock == hold.lock && log_.process(place) == hold.client;
+            });
+        return std::min(asked, hold.told);
     }
 
     struct Slow {
@@ -332,7 +327,7 @@ void tell_early_end(Telling& t) {
         if (!believed_at(hold, t.at)) continue;
         believed.push_back(&hold);
         t.about(hold);
-        t.step(hold.granted != nowhere ? hold.granted : hold.told, Rank::Linked);
+        t.step(hold.began(), Rank::Linked);
         held = fmt::format("{} still relied on {} until {}", who, t.words.lock(hold.lock),
                            t.words.when(hold.belief_end));
     }

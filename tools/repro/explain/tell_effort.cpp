@@ -70,12 +70,7 @@ void tell_effort(Telling& t) {
     tell_facts(t);
     t.looks_like = consequence.looks_like;
     if (t.violation.id == PropertyId::Cost2 && !t.focus.processes.empty())
-        t.step(t.last<events::Compacted>(t.at,
-                                         [&](const auto&, Place place) {
-                                             return place < t.at && t.log.process(place) ==
-                                                                        t.focus.processes.front();
-                                         }),
-               Rank::Needed);
+        t.step(last_of<events::Compacted>(t, t.focus.processes.front(), t.at), Rank::Needed);
     if (t.violation.id == PropertyId::Avail3) tell_split_votes(t);
     if (t.violation.id == PropertyId::Avail4) tell_lagging_follower(t);
     // The last two terms are enough to see how leadership changed.

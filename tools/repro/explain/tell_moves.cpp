@@ -57,10 +57,6 @@ Explanation story_of(sim::SimTime at, const std::vector<MoveNote>& notes,
     return out;
 }
 
-void add_sentence(std::string& text, const std::string& sentence) {
-    if (!sentence.empty()) text += (text.empty() ? "" : " ") + sentence;
-}
-
 }  // namespace
 
 Explanation tell_moves(const harness::Outcome& outcome, const scenario::Resolved& /*settings*/,

@@ -42,7 +42,7 @@ bool blame_timers(Telling& t, const HoldTale& hold) {
     if (show_checkpoint(t, hold.session) != nowhere) return false;
     const bool changed = leader->from > wanted;
     t.about(hold);
-    t.step(hold.granted != nowhere ? hold.granted : hold.told, Rank::Needed);
+    t.step(hold.began(), Rank::Needed);
     t.step(wanted, Rank::Needed);
     t.troubles({hold.client}, wanted, t.at, Rank::Linked);
     t.step(leader->from, Rank::Needed);
@@ -54,9 +54,8 @@ bool blame_timers(Telling& t, const HoldTale& hold) {
         changed ? fmt::format(" {} was elected at {}, after that renewal.", t.name(leader->server),
                               t.words.when(leader->from))
                 : "");
-    const bool took_over = show_checkpoint(t, hold.session) != nowhere;
-    t.looks_like = changed && !took_over ? "a new leader that did not restart the lease timers"
-                                         : "a lease whose timer is missing, late or without effect";
+    t.looks_like = changed ? "a new leader that did not restart the lease timers"
+                           : "a lease whose timer is missing, late or without effect";
     t.decide(changed ? leader->from : wanted);
     return true;
 }
@@ -136,13 +135,11 @@ void tell_liveness(Telling& t) {
     const Place healed = t.log.healed() == nowhere ? Place{0} : t.log.healed();
     t.elections(healed, t.at, Rank::Linked);
     if (const LeaderTale* leader = t.log.leader_at(t.at)) t.step(leader->from, Rank::Linked);
-    bool blamed = false;
     for (const HoldTale& hold : t.log.holds()) {
-        const bool meant = t.focus.locks.contains(hold.lock);
-        if (!meant || blamed || hold.granted > t.at || hold.freed <= t.at) continue;
-        blamed = blame_timers(t, hold);
+        if (!t.focus.locks.contains(hold.lock) || hold.granted > t.at || hold.freed <= t.at)
+            continue;
+        if (blame_timers(t, hold)) return;
     }
-    if (blamed) return;
     const bool reports_leaders = !t.log.leaders().empty();
     if (reports_leaders && t.log.leader_at(t.at) == nullptr) {
         t.pivot = fmt::format("There is no leader at {}.", t.words.when(t.at));
@@ -181,13 +178,12 @@ void tell_facts(Telling& t) {
     // Show the last two holds of the locks in focus.
     std::size_t shown = 0;
     for (auto hold = t.log.holds().rbegin(); hold != t.log.holds().rend() && shown < 2; ++hold) {
-        if (!t.focus.locks.contains(hold->lock) || std::min(hold->granted, hold->told) > t.at)
-            continue;
+        if (!t.focus.locks.contains(hold->lock) || hold->began() > t.at) continue;
         ++shown;
-        t.step(hold->granted != nowhere ? hold->granted : hold->told, Rank::Linked);
+        t.step(hold->began(), Rank::Linked);
         t.step(hold->freed, Rank::Linked);
-        t.troubles({hold->client}, std::min(hold->granted, hold->told), t.at, Rank::Helpful);
-        t.elections(std::min(hold->granted, hold->told), t.at, Rank::Linked);
+        t.troubles({hold->client}, hold->began(), t.at, Rank::Helpful);
+        t.elections(hold->began(), t.at, Rank::Linked);
     }
 }
 

@@ -11,12 +11,6 @@
 namespace lockstep::repro {
 namespace {
 
-bool elected_between(const Telling& t, Place from, Place to) {
-    return std::ranges::any_of(t.log.leaders(), [&](const LeaderTale& leader) {
-        return from < leader.from && leader.from < to;
-    });
-}
-
 /// Returns where the process last stopped between the two places, or `nowhere`.
 Place stopped_between(const Telling& t, sim::ProcessId process, Place from, Place to) {
     Place last = nowhere;
@@ -221,7 +215,7 @@ void tell_grants(Telling& t) {
     const HoldTale* newer = nullptr;
     const HoldTale* older = nullptr;
     for (const HoldTale& hold : t.log.holds()) {
-        if (hold.lock != lock || std::min(hold.granted, hold.told) > t.at) continue;
+        if (hold.lock != lock || hold.began() > t.at) continue;
         if (hold.granted == t.at || hold.told == t.at)
             newer = &hold;
         else if (hold.freed > t.at || older == nullptr || older->freed <= t.at)
@@ -231,14 +225,14 @@ void tell_grants(Telling& t) {
     if (older->freed <= t.at || newer->granted == nowhere) return tell_evidence(t);
     t.about(*newer);
     t.about(*older);
-    const bool failover = elected_between(t, std::min(older->granted, older->told), t.at);
+    const bool failover = t.log.elected_between(older->began(), t.at);
     t.broke = t.violation.evidence;
     t.harm = fmt::format("{} was granted to {} at {}{}", t.words.lock(lock), t.name(newer->worker),
                          t.words.when(newer->granted), t.words.in_brackets(newer->token));
     t.harm +=
         fmt::format(" while {} held it ({}since {})", t.name(older->worker),
                     t.words.names().token(older->token, "", ", "), t.words.when(older->granted));
-    const Place from = std::min(older->granted, older->told);
+    const Place from = older->began();
     t.step(from, Rank::Needed);
     t.step(older->told, Rank::Helpful);
     t.step(newer->granted, Rank::Needed);

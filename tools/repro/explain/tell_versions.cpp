@@ -3,13 +3,13 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
+#include "support/text/lists.hpp"
 #include "tools/repro/explain/versions.hpp"
 
 #include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
-#include <variant>
 #include <vector>
 
 namespace lockstep::repro {
@@ -47,10 +47,9 @@ VersionsAt versions_at(const Chronicle& log, const scenario::Resolved& settings,
 Place last_misreading(const Chronicle& log, const Explanation& out, sim::ProcessId process) {
     std::pair<int, Place> best(0, nowhere);
     for (Place place = 0; place < log.size() && log.time(place) <= out.at; ++place) {
-        const auto* note = std::get_if<harness::MessageLine>(&log.at(place).what);
-        if (note != nullptr && note->note == world::NoteKind::Objection)
+        if (log.note(place, world::NoteKind::Objection) != nullptr)
             best = std::max(best, {1, place});
-        if (note != nullptr && note->note == world::NoteKind::Misreading)
+        if (log.note(place, world::NoteKind::Misreading) != nullptr)
             best = std::max(best, {log.process(place) == process ? 3 : 2, place});
     }
     return best.second;
@@ -71,9 +70,8 @@ void tell_versions(const Chronicle& log, const Phrases& words, const scenario::R
             "At {}, {} {}.", words.when(note),
             versions_at(log, settings, note).name(words, log.process(note)), words.text(note)));
     const VersionsAt versions = versions_at(log, settings, step.position);
-    std::vector<std::string> names;
-    names.reserve(versions.is_old.size());
-    for (const auto& entry : versions.is_old) names.push_back(versions.name(words, entry.first));
+    const auto names =
+        mapped(versions.is_old, [&](const auto& one) { return versions.name(words, one.first); });
     sentences.push_back(fmt::format("The versions at the decisive step ({}): {}.",
                                     words.when(step.at), Phrases::listed(names)));
     sentences.emplace_back("If each version passes alone, the fault lies in their disagreement.");

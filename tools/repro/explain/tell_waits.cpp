@@ -17,14 +17,10 @@ namespace {
 /// Returns the last request of a client that the evidence names, or of any client if it names none.
 Place last_request(const Telling& t) {
     const auto& named = t.focus.processes;
-    for (Place place = t.at + 1; place-- > 0;) {
-        const auto* requested = t.log.event<events::AcquireCalled>(place);
-        if (requested == nullptr ||
-            (!t.focus.locks.empty() && !t.focus.locks.contains(requested->lock)))
-            continue;
-        if (named.empty() || std::ranges::contains(named, t.log.process(place))) return place;
-    }
-    return nowhere;
+    return t.last<events::AcquireCalled>(t.at, [&](const auto& e, Place place) {
+        return (t.focus.locks.empty() || t.focus.locks.contains(e.lock)) &&
+               (named.empty() || std::ranges::contains(named, t.log.process(place)));
+    });
 }
 
 }  // namespace
@@ -126,7 +122,7 @@ void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::Process
 void blame_last_hold(Telling& t, const HoldTale& hold, sim::ProcessId waiter) {
     const std::string holder = t.name(hold.worker);
     const std::string lock = t.words.lock(hold.lock);
-    const Place began = std::min(hold.granted, hold.told);
+    const Place began = hold.began();
     t.about(hold);
     if (const Place freed = known_end(t, hold); freed <= t.at) {
         blame_free_lock(t, hold, freed, waiter);
@@ -165,7 +161,7 @@ void blame_wait(Telling& t) {
     const HoldTale* last = nullptr;
     std::size_t grants = 0;
     for (const HoldTale& hold : t.log.holds()) {
-        const Place began = std::min(hold.granted, hold.told);
+        const Place began = hold.began();
         if (hold.lock != requested->lock || began > t.at) continue;
         last = &hold;
         if (began > request) ++grants;

@@ -165,9 +165,9 @@ private:
             t_.broke = fmt::format("{} accepted a write with token {} after a write with token {}",
                                    store, writer.token.value, rival->token.value);
         }
-        t_.step(rival->granted != nowhere ? rival->granted : rival->told, Rank::Needed);
+        t_.step(rival->began(), Rank::Needed);
         t_.step(rival_, Rank::Needed);
-        t_.step(writer.granted != nowhere ? writer.granted : writer.told, Rank::Needed);
+        t_.step(writer.began(), Rank::Needed);
     }
 
     /// True if the writer got the lock after the update that it overwrote, but did not read the
@@ -234,12 +234,9 @@ private:
                             copy->read_version));
     }
     Place asked_before(const HoldTale& hold, Place before) const {
-        for (Place place = before; place != nowhere && place-- > 0;) {
-            if (log_.process(place) != hold.client) continue;
-            const auto* asked = log_.event<events::MayActAsked>(place);
-            if (asked != nullptr && asked->token == hold.token) return place;
-        }
-        return nowhere;
+        return t_.last<events::MayActAsked>(before, [&](const auto& e, Place place) {
+            return e.token == hold.token && log_.process(place) == hold.client;
+        });
     }
 
     /// Explains why this holder's write was late.
@@ -247,7 +244,7 @@ private:
         const Journey way = journey_to(arrived);
         const Place sent = way.first_sent;
         const Place asked = asked_before(hold, sent != nowhere ? sent : arrived);
-        t_.step(hold.granted != nowhere ? hold.granted : hold.told, Rank::Needed);
+        t_.step(hold.began(), Rank::Needed);
         t_.step(asked, Rank::Linked);
         show(hold, way);
         t_.step(hold.belief_end, Rank::Linked);

@@ -113,7 +113,6 @@ struct LeaseAccount {
     bool flawed = false;     ///< the service or the client broke a rule
     std::string pivot;       ///< one sentence: how the lease ended
     std::string looks_like;  ///< the kind of bug, if flawed
-    Place decisive = nowhere;
 };
 LeaseAccount account_for(Telling& telling, const SessionTale& session);
 

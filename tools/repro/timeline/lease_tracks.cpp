@@ -5,12 +5,6 @@
 namespace lockstep::repro::timeline {
 namespace {
 
-template <class Item>
-void close_open(std::vector<Item>& items, SimTime end) {
-    for (Item& item : items)
-        if (item.to == open_end) item.to = end;
-}
-
 Grant::End how_freed(const Chronicle& log, Place freed) {
     if (log.event<events::Released>(freed) != nullptr) return Grant::End::Released;
     if (log.event<events::Cancelled>(freed) != nullptr) return Grant::End::Cancelled;
@@ -51,8 +45,7 @@ void LeaseTracks::add_holds() {
                                       log_.time(hold.told), ended(hold.belief_end),
                                       ended(hold.noticed), why_over(log_, hold.belief_end)});
     }
-    std::stable_sort(model_.beliefs.begin(), model_.beliefs.end(),
-                     [](const Belief& a, const Belief& b) { return a.from < b.from; });
+    std::ranges::stable_sort(model_.beliefs, {}, &Belief::from);
 }
 
 template <class Which>
@@ -197,8 +190,7 @@ void LeaseTracks::finish() {
     for (Wait& wait : model_.waits) wait.client = log_.worker_of(wait.session);
     find_gaps();
     find_overlaps(model_);
-    std::stable_sort(model_.dangers.begin(), model_.dangers.end(),
-                     [](const Danger& a, const Danger& b) { return a.from < b.from; });
+    std::ranges::stable_sort(model_.dangers, {}, &Danger::from);
 }
 
 /// Compares what clients believed with what the service granted. Skips locks for which the service

@@ -5,6 +5,7 @@
 #include "tools/repro/timeline/process_tracks.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <vector>
 
@@ -50,10 +51,14 @@ private:
 
 }  // namespace
 
+std::string_view role_name(Role::Kind kind) {
+    constexpr std::array<std::string_view, 5> names{"follower", "candidate", "leader", "learner",
+                                                    "outsider"};
+    return names.at(static_cast<std::size_t>(kind));
+}
+
 std::size_t message_of(const Model& model, std::uint64_t number) {
-    const auto found =
-        std::lower_bound(model.messages.begin(), model.messages.end(), number,
-                         [](const Message& m, std::uint64_t n) { return m.number < n; });
+    const auto found = std::ranges::lower_bound(model.messages, number, {}, &Message::number);
     if (found == model.messages.end() || found->number != number) return model.messages.size();
     return static_cast<std::size_t>(found - model.messages.begin());
 }

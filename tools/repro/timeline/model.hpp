@@ -19,6 +19,12 @@ using sim::SimTime;
 /// The end of a span that has not ended yet.
 inline constexpr auto open_end = SimTime::never();
 
+template <class Item>
+void close_open(std::vector<Item>& items, SimTime end) {
+    for (Item& item : items)
+        if (item.to == open_end) item.to = end;
+}
+
 struct Span {
     SimTime from;
     SimTime to;
@@ -85,6 +91,8 @@ struct Role {
     SimTime from;
     SimTime to;
 };
+
+std::string_view role_name(Role::Kind kind);
 
 struct Commit {
     ProcessId server;

@@ -460,10 +460,7 @@ private:
 
     void processes(Json& run) const {
         rows(run, "roles", model_.roles, from_to, [](const Role& r) -> Json {
-            static constexpr std::array<const char*, 5> kinds{"follower", "candidate", "leader",
-                                                              "learner", "outsider"};
-            return {r.server.value, us(r.from), us(r.to),
-                    kinds.at(static_cast<std::size_t>(r.kind)), exact(r.term)};
+            return {r.server.value, us(r.from), us(r.to), role_name(r.kind), exact(r.term)};
         });
         rows(run, "commits", model_.commits, at_once,
              [](const Commit& c) -> Json { return {c.server.value, us(c.at), exact(c.index)}; });

@@ -191,14 +191,10 @@ void ProcessTracks::hit(SimTime at, ProcessId p) {
 }
 
 void ProcessTracks::finish() {
-    for (Role& role : model_.roles)
-        if (role.to == open_end) role.to = model_.end;
-    for (Band& band : model_.bands)
-        if (band.to == open_end) band.to = model_.end;
-    for (FaultSpan& fault : model_.faults)
-        if (fault.to == open_end) fault.to = model_.end;
-    std::stable_sort(model_.faults.begin(), model_.faults.end(),
-                     [](const FaultSpan& a, const FaultSpan& b) { return a.from < b.from; });
+    close_open(model_.roles, model_.end);
+    close_open(model_.bands, model_.end);
+    close_open(model_.faults, model_.end);
+    std::ranges::stable_sort(model_.faults, {}, &FaultSpan::from);
 }
 
 }  // namespace lockstep::repro::timeline

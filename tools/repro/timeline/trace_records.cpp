@@ -21,22 +21,6 @@ using Phase = TraceRecord::Phase;
 constexpr std::uint32_t first_lock = 1'000'000;
 constexpr std::uint32_t world = 2'000'000;
 
-std::string_view text_of(Role::Kind kind) {
-    switch (kind) {
-        case Role::Kind::Follower:
-            return "follower";
-        case Role::Kind::Candidate:
-            return "candidate";
-        case Role::Kind::Leader:
-            return "leader";
-        case Role::Kind::Learner:
-            return "learner";
-        case Role::Kind::Outsider:
-            return "outsider";
-    }
-    return "";
-}
-
 std::string_view text_of(Band::Kind kind) {
     switch (kind) {
         case Band::Kind::Paused:
@@ -98,8 +82,7 @@ public:
             for (std::uint32_t lane = 0; lane < ends.size(); ++lane)
                 out_.tracks.push_back(
                     {key.first, track_of(key.second, lane), std::string(families[key.second])});
-        std::stable_sort(out_.records.begin(), out_.records.end(),
-                         [](const TraceRecord& a, const TraceRecord& b) { return a.at < b.at; });
+        std::ranges::stable_sort(out_.records, {}, &TraceRecord::at);
         return std::move(out_);
     }
 
@@ -181,7 +164,7 @@ private:
     void roles() {
         for (const Role& r : model_.roles) {
             TraceRecord& record =
-                slice({r.from, r.to}, text_of(r.kind), "role", r.server.value, RoleFamily);
+                slice({r.from, r.to}, role_name(r.kind), "role", r.server.value, RoleFamily);
             record.number_name = "term";
             record.number = r.term.value;
         }
@@ -247,8 +230,7 @@ private:
             touches.push_back({m.sent, &m, true});
             if (m.fate == Message::Fate::Taken) touches.push_back({m.taken, &m, false});
         }
-        std::stable_sort(touches.begin(), touches.end(),
-                         [](const Touch& a, const Touch& b) { return a.at < b.at; });
+        std::ranges::stable_sort(touches, {}, &Touch::at);
         for (const Touch& touch : touches) {
             const Message& m = *touch.message;
             const bool arrives = m.fate == Message::Fate::Taken;

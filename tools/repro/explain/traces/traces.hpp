@@ -20,7 +20,7 @@ Place last_of(const Telling& t, sim::ProcessId process, Place before) {
 
 /// Appends a sentence to the cause.
 inline void add_fact(Telling& t, const std::string& sentence) {
-    t.pivot += (t.pivot.empty() || sentence.empty() ? "" : " ") + sentence;
+    add_sentence(t.pivot, sentence);
 }
 
 /// Returns where `from` sent the last message that `to` has received by this place, or `nowhere`.
