@@ -227,6 +227,7 @@ void Marks::on(const world::Stamp&, const events::WriteRejected& e) {
 
 void Marks::on(const world::Stamp&, const events::Granted& e) {
     granted_in_group();
+    at_risk_.erase(e.lock);
     const bool has_waited = std::erase(waiters_, Waiter{e.lock, e.session, e.seq}) > 0;
     if (has_waited) hit(Mark::WaiterGranted);
     const Vacancy* vacancy = vacancies_.find(e.lock);
@@ -240,6 +241,13 @@ void Marks::on(const world::Stamp&, const events::Queued& e) {
     hit(Mark::WaiterQueued);
     if (e.position + 1 >= 50) hit(Mark::LongQueue);
     waiters_.push_back({e.lock, e.session, e.seq});
+}
+
+void Marks::begin_risk(sim::SimTime now, const RunState::Hold& hold) {
+    // A service that forgets a grant reports no end, so the lock may have another holder by now.
+    const RunState::Hold* holder = state().holder(hold.lock);
+    if (!hold.at_service && (holder == nullptr || holder == &hold))
+        at_risk_[hold.lock] = {hold.token, now};
 }
 
 /// A grant has survived if the service does something with it. The report of an expiry shows
@@ -403,9 +411,8 @@ void Marks::on(const world::Stamp& stamp, const events::BecameLeader& e) {
     if (group.highest_term && e.term > group.highest_term) hit(Mark::LeaderChanged);
     if (!group.leaders.empty()) hit(Mark::TwoLeaders);
     for (const auto& [key, hold] : state().holds())
-        if (hold.granted && !hold.at_service && hold.group == stamp.group &&
-            hold.granted->process != stamp.process)
-            at_risk_[hold.lock] = {hold.token, stamp.at};
+        if (hold.group == stamp.group && hold.granted && hold.granted->process != stamp.process)
+            begin_risk(stamp.at, hold);
     if (e.term > group.highest_term) group.elected_at = stamp.ordinal;
     group.highest_term = std::max(group.highest_term, e.term);
     group.leaders[stamp.process] = e.term;
@@ -443,8 +450,7 @@ void Marks::on(const world::Stamp& stamp, const sim::ProcessStarted& e) {
     down_.value &= ~events::only(stamp.process).value;
     if (e.life > 1) hit(Mark::ServerRestarted);
     for (const auto& [key, hold] : state().holds())
-        if (hold.granted && !hold.at_service && hold.granted->process == stamp.process)
-            at_risk_[hold.lock] = {hold.token, stamp.at};
+        if (hold.granted && hold.granted->process == stamp.process) begin_risk(stamp.at, hold);
 }
 
 void Marks::on(const world::Stamp& stamp, const sim::ProcessStopped& e) {

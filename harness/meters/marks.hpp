@@ -211,6 +211,7 @@ private:
     /// Remember this many of a client's latest releases.
     static constexpr std::size_t released_kept = 16;
 
+    void begin_risk(sim::SimTime now, const RunState::Hold& hold);
     void end_risk(sim::SimTime now, const RunState::Hold& hold, bool has_survived);
     void show_survival(const world::Stamp& stamp, SessionId session);
     void waiters_leave(SessionId session);
