@@ -143,7 +143,7 @@ constexpr Dial pause_dial{"fault[1].for", "a pause"};
 constexpr Dial outage_dial{"fault[1].for", "an outage"};
 
 /// To add a column, add a scenario to scenarios/troubles and a line here.
-constexpr auto all_faults = std::to_array<Trouble>({
+constexpr auto all_troubles = std::to_array<Trouble>({
     {"no-faults", fit_calm},
     {"paused-holder", fit_pause, pause_dial},
     {"paused-worker", fit_pause, pause_dial},
@@ -165,11 +165,11 @@ constexpr auto all_faults = std::to_array<Trouble>({
 }  // namespace
 
 std::span<const Trouble> troubles() {
-    return all_faults;
+    return all_troubles;
 }
 
 const Trouble* find_trouble(std::string_view scenario) {
-    for (const Trouble& trouble : all_faults)
+    for (const Trouble& trouble : all_troubles)
         if (trouble.scenario == scenario) return &trouble;
     return nullptr;
 }

@@ -79,7 +79,8 @@ SAVED_SIZE = 0x40
 
 
 # Frames that every fiber has on its stack. They are not shown.
-MACHINERY = re.compile(r"^#\d+ +(0x\w+ in )?(std::|boost::|lockstep::(sim|own|world|workloads|services|kv)::|make_fcontext|\?\?)")
+MACHINERY = re.compile(r"^#\d+ +(0x\w+ in )?(std::|boost::|make_fcontext|\?\?|"
+                       r"lockstep::(sim|tools|world|workloads|services|models|kv)::)")
 
 
 class Fibers(gdb.Command):

@@ -7,7 +7,7 @@
 namespace lockstep::test::workers {
 namespace {
 
-Test short_fault_free() {
+Test short_calm() {
     return Test("calm").set("run.faults_for", "10s");
 }
 
@@ -22,7 +22,7 @@ Test::Condition balance_below(int limit) {
 }  // namespace
 
 TEST_CASE("promises: each kind can hold and fail, whatever the matcher asks") {
-    const Test test = short_fault_free().workers(2, write_without_token(true));
+    const Test test = short_calm().workers(2, write_without_token(true));
     CHECK(judged(test.always("small", balance_below(1'000))));
     expect(judged(test.always("small", balance_below(3))), Violated, {"\"small\"", "balance = 3"});
     const auto grown = [](const State& s) { return s.value("balance") > 3; };
@@ -49,15 +49,15 @@ TEST_CASE("promises: a call can fail while the lock is held, and the story shows
 }
 
 TEST_CASE("promises: what no run exercised does not pass") {
-    const Test test = short_fault_free().workers(2, write_without_token(true));
+    const Test test = short_calm().workers(2, write_without_token(true));
     const auto misspelt = [](const State& s) { return s.value("balanse") >= 0; };
     expect(judged(test.always("solvent", misspelt)), NotExercised, {"solvent", "keys"});
     expect(test.run(1).check(Holds("unknown")), NotExercised, {"unknown"});
     expect(test.run(1).check(Holds("LOCK-3")), NotExercised, {"LOCK-3"});
     expect(judged(test.fault("kind=pause aim=holder at=0s for=1ms").set("run.exact_times", "true")),
            NotExercised, {"no fault"});
-    expect(judged(short_fault_free().workers(2, [](Worker&) {})), NotExercised, {"got the lock"});
-    expect(short_fault_free().workers(1, write_without_token(true)).run(1).check(NoLostUpdate()),
+    expect(judged(short_calm().workers(2, [](Worker&) {})), NotExercised, {"got the lock"});
+    expect(short_calm().workers(1, write_without_token(true)).run(1).check(NoLostUpdate()),
            NotExercised, {"two workers"});
 }
 
@@ -75,14 +75,14 @@ TEST_CASE("promises: a crash loses the worker's memory, even if its code catches
     const auto began_twice = [](const State& s) {
         return std::ranges::count(s.shared<Turns>(), 1) == 2 && s.keys().empty();
     };
-    const Test test = short_fault_free().workers(1, turn).at_end("began twice", began_twice);
+    const Test test = short_calm().workers(1, turn).at_end("began twice", began_twice);
     CHECK_THAT(test.fault("kind=crash-kill aim=holder at=4s for=1s").explore(3), NoViolation());
     CHECK(judged(test).kind() == Violated);
 }
 
 TEST_CASE("promises: a worker's checks and exceptions fail the test") {
     const auto under_lock = [](const Test::Turn& work) {
-        return short_fault_free().workers(1, [=](Worker& me) {
+        return short_calm().workers(1, [=](Worker& me) {
             if (auto lock = me.locks().acquire("job")) work(me);
         });
     };
@@ -106,7 +106,7 @@ TEST_CASE("promises: a worker's checks and exceptions fail the test") {
 }
 
 TEST_CASE("promises: a wrong test says what is wrong") {
-    const Test test = short_fault_free().workers(2, write_without_token(true));
+    const Test test = short_calm().workers(2, write_without_token(true));
     expect(judged(Test("choas")), Invalid, {"choas", "chaos"});
     expect(judged(test.set("cluster.servers", "0")), Invalid, {"cluster.servers"});
     expect(judged(test.set("workload.kind", "herd")), Invalid, {"workload.kind"});

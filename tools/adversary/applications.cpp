@@ -15,7 +15,7 @@
 #include <vector>
 
 namespace lockstep::adversary::kinds {
-const Promise news_after_release{Audit1, "news-after-release", lockstep::kinds::harms::confused,
+const Promise news_after_release{Audit1, "news-after-release", harms::confused,
                                  "a client that keeps a request which its application has ended"};
 }  // namespace lockstep::adversary::kinds
 

@@ -11,14 +11,14 @@
 
 namespace lockstep::adversary::kinds {
 inline const Promise ended_by_other_request{
-    Lock6, "ended-by-other-request", lockstep::kinds::harms::as_evidence,
+    Lock6, "ended-by-other-request", harms::as_evidence,
     "a request or timer that ends a grant for which it was not meant"};
 inline const Promise grant_carries_its_value{
-    Http1, "grant-carries-its-value", lockstep::kinds::harms::misled,
+    Http1, "grant-carries-its-value", harms::misled,
     "a value, holder or lease that is lost or mixed up between an acquire and its "
     "grant"};
 inline const Promise minimum_time_cut{
-    Lock3, "minimum-time-cut", lockstep::kinds::harms::as_evidence,
+    Lock3, "minimum-time-cut", harms::as_evidence,
     "a minimum time that an entry, a request or the leader's timer cuts short"};
 }  // namespace lockstep::adversary::kinds
 

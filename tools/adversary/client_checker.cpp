@@ -9,51 +9,49 @@
 #include <utility>
 
 namespace lockstep::adversary::kinds {
-const Promise cluster_given_up_early{Live2, "cluster-given-up-early",
-                                     lockstep::kinds::harms::confused,
+const Promise cluster_given_up_early{Live2, "cluster-given-up-early", harms::confused,
                                      "a client that gives up its cluster too soon", /*warns=*/true};
 const Promise grant_of_other_request{
-    Grant1, "grant-of-other-request", lockstep::kinds::harms::as_evidence,
+    Grant1, "grant-of-other-request", harms::as_evidence,
     "a client that gives its application a grant which was made for another request"};
-const Promise acts_late{Act1, "acts-late", lockstep::kinds::harms::as_evidence,
+const Promise acts_late{Act1, "acts-late", harms::as_evidence,
                         "a client that takes up a grant or renewal after its deadline"};
-const Promise relies_too_long{Time6, "relies-too-long", lockstep::kinds::harms::as_evidence,
+const Promise relies_too_long{Time6, "relies-too-long", harms::as_evidence,
                               "a client that computes a later deadline than the answers allow"};
-const Promise no_time_to_stop{Time6, "no-time-to-stop", lockstep::kinds::harms::as_evidence,
+const Promise no_time_to_stop{Time6, "no-time-to-stop", harms::as_evidence,
                               "a client that keeps too small a margin before the end of its lease"};
 const Promise lost_without_reason{
-    Keep1, "lost-without-reason", lockstep::kinds::harms::as_evidence,
+    Keep1, "lost-without-reason", harms::as_evidence,
     "a client that misreads an answer or its own deadline as the loss of its lock"};
 const Promise lost_beside_healthy_cluster{
-    Time5, "lost-beside-healthy-cluster", lockstep::kinds::harms::as_evidence,
+    Time5, "lost-beside-healthy-cluster", harms::as_evidence,
     "a client that gets no renewal through to servers that would answer it"};
 const Promise request_rejected{
-    Live2, "request-rejected", lockstep::kinds::harms::as_evidence,
+    Live2, "request-rejected", harms::as_evidence,
     "a client that takes an answer for a final error, although its request is valid"};
 const Promise gives_up_on_healthy_cluster{
-    Live2, "gives-up-on-healthy-cluster", lockstep::kinds::harms::as_evidence,
+    Live2, "gives-up-on-healthy-cluster", harms::as_evidence,
     "a client that does not get an answer in time from servers that would give it"};
 const Promise believes_too_long{
-    Belief1, "believes-too-long", lockstep::kinds::harms::as_evidence,
+    Belief1, "believes-too-long", harms::as_evidence,
     "a grant that is ended while the client still lets its application work"};
-const Promise loss_not_told{Act1, "loss-not-told", lockstep::kinds::harms::as_evidence,
+const Promise loss_not_told{Act1, "loss-not-told", harms::as_evidence,
                             "a client that does not report the loss of a lock at its deadline"};
 const Promise renews_late{
-    Time5, "renews-late", lockstep::kinds::harms::as_evidence,
+    Time5, "renews-late", harms::as_evidence,
     "a client that renews too late, or whose renewals do not extend its deadline"};
-const Promise wait_too_long{Time4, "wait-too-long", lockstep::kinds::harms::as_evidence,
+const Promise wait_too_long{Time4, "wait-too-long", harms::as_evidence,
                             "a client that does not end a wait at its limit"};
 const Promise free_lock_not_taken{
-    Live2, "free-lock-not-taken", lockstep::kinds::harms::as_evidence,
+    Live2, "free-lock-not-taken", harms::as_evidence,
     "a client that does not get its acquire to a server that answers"};
 const Promise client_leaves_grant{
-    Lock5, "client-leaves-grant", lockstep::kinds::harms::as_evidence,
+    Lock5, "client-leaves-grant", harms::as_evidence,
     "a client that does not give back a grant which its application does not want"};
-const Promise observes_wrong_holder{Lin1, "observes-wrong-holder",
-                                    lockstep::kinds::harms::as_evidence,
+const Promise observes_wrong_holder{Lin1, "observes-wrong-holder", harms::as_evidence,
                                     "a client that gives its observer an old or foreign answer"};
 const Promise observer_not_told{
-    Wake2, "observer-not-told", lockstep::kinds::harms::as_evidence,
+    Wake2, "observer-not-told", harms::as_evidence,
     "a client that does not get its watch to a server that answers, or does not "
     "pass the answer on"};
 }  // namespace lockstep::adversary::kinds

@@ -15,10 +15,10 @@
 
 namespace lockstep::adversary::kinds {
 inline const Promise wait_too_short{
-    Time4, "wait-too-short", lockstep::kinds::harms::as_evidence,
+    Time4, "wait-too-short", harms::as_evidence,
     "a wait that is ended before the time that its caller has asked for"};
 inline const Promise free_lock_refused{
-    Grant2, "free-lock-refused", lockstep::kinds::harms::as_evidence,
+    Grant2, "free-lock-refused", harms::as_evidence,
     "a refusal that does not come from the state of this lock during the call"};
 }  // namespace lockstep::adversary::kinds
 

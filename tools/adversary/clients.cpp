@@ -13,11 +13,11 @@
 #include <utility>
 
 namespace lockstep::adversary::kinds {
-const Promise hangs_up_twice{Audit1, "hangs-up-twice", lockstep::kinds::harms::confused,
+const Promise hangs_up_twice{Audit1, "hangs-up-twice", harms::confused,
                              "a client that still counts a finished call as open"};
-const Promise unknown_address{Audit1, "unknown-address", lockstep::kinds::harms::confused,
+const Promise unknown_address{Audit1, "unknown-address", harms::confused,
                               "a client that misreads the list of members"};
-const Promise no_pause{Cost5, "no-pause", lockstep::kinds::harms::load,
+const Promise no_pause{Cost5, "no-pause", harms::load,
                        "a client that repeats its calls without a pause"};
 }  // namespace lockstep::adversary::kinds
 
@@ -123,7 +123,9 @@ private:
     UserCopies copy_users() override;
     void play_what_ifs(const Connection& connection, const Packet& packet);
 
-    ClientChecker& client_checker() { return judge_ ? *judge_ : judge_.emplace(stage, http()); }
+    ClientChecker& client_checker() {
+        return checker_ ? *checker_ : checker_.emplace(stage, http());
+    }
     NodeId server_for(const holder::Call& call, const Process& process) const;
     bool can_learn_from(const HttpCall& call) const;
     void start_process(Seat& seat, Choices& choices);
@@ -140,7 +142,7 @@ private:
     void close(std::size_t place);
     void answer(std::size_t place, const holder::Answer& answer);
 
-    std::optional<ClientChecker> judge_;
+    std::optional<ClientChecker> checker_;
     std::vector<Seat> seats_;
     std::deque<Connection> connections_;
     std::vector<std::size_t> places_;  ///< by the HttpChecker's number; from one, and zero for none

@@ -13,7 +13,7 @@
 #include <utility>
 
 namespace lockstep::adversary::kinds {
-const Promise never_quiet{Cost4, "never-quiet", lockstep::kinds::harms::load,
+const Promise never_quiet{Cost4, "never-quiet", harms::load,
                           "servers that answer each other's messages without end"};
 }  // namespace lockstep::adversary::kinds
 
@@ -84,8 +84,8 @@ void Cluster::begin() {
         std::vector<LogDisk*> disks;
         disks.reserve(hosts_.size());
         for (Host& host : hosts_) disks.push_back(&host.disks[group]);
-        judges_.emplace_back(stage, group, scenario::Age(stage.settings).with_term(first_log()),
-                             founding, std::move(disks));
+        checkers_.emplace_back(stage, group, scenario::Age(stage.settings).with_term(first_log()),
+                               founding, std::move(disks));
     }
     for (Host& host : hosts_) open_disks(host);
     for (Host& host : hosts_) follow_disks(host);

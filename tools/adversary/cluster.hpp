@@ -145,7 +145,7 @@ protected:
     Prng prng_of(const Host& host) const;
     std::vector<NodeId> founders() const;
     bool is_founder(const Host& host) const { return host.id.value <= founders_; }
-    RaftChecker& checker(std::uint32_t group) { return judges_[group]; }
+    RaftChecker& checker(std::uint32_t group) { return checkers_[group]; }
     std::uint32_t groups() const { return groups_; }
     Host& host_of(NodeId id) { return hosts_.at(id.value - 1); }
     /// The members of all groups, as the servers with the most committed entries know them.
@@ -257,7 +257,7 @@ private:
     const std::uint32_t founders_;
     const Advance* advance_ = nullptr;
     std::deque<Host> hosts_;
-    std::deque<RaftChecker> judges_;
+    std::deque<RaftChecker> checkers_;
     std::vector<Packet> flying_;
     std::deque<Packet> past_;  ///< these may still come late
 

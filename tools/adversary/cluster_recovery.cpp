@@ -8,19 +8,19 @@
 
 namespace lockstep::adversary::kinds {
 const Promise needless_election{
-    Avail2, "needless-election", lockstep::kinds::harms::no_locks,
+    Avail2, "needless-election", harms::no_locks,
     "a server that deposes a healthy leader, or a leader that steps down without "
     "a reason",
     properties::Rule::LeadersStay};
 const Promise leader_not_answered{
-    Live1, "leader-not-answered", lockstep::kinds::harms::no_locks,
+    Live1, "leader-not-answered", harms::no_locks,
     "a leader that sends no heartbeats, or whose followers do not answer them",
     properties::Rule::LeadersKeepBeating};
 const Promise no_recovery{
-    Live1, "no-recovery", lockstep::kinds::harms::no_locks,
+    Live1, "no-recovery", harms::no_locks,
     "an election or a replication that is stuck, and that no timer gets going again"};
 const Promise majority_stuck{
-    Live1, "majority-stuck", lockstep::kinds::harms::no_locks,
+    Live1, "majority-stuck", harms::no_locks,
     "an election or a replication that is stuck while a minority of the servers "
     "hangs"};
 }  // namespace lockstep::adversary::kinds

@@ -13,29 +13,28 @@
 
 namespace lockstep::adversary::kinds {
 const Promise states_differ{
-    Raft5, "states-differ", lockstep::kinds::harms::disagree,
+    Raft5, "states-differ", harms::disagree,
     "a server that builds another lock table from its snapshot and log than the "
     "log alone gives"};
 const Promise bytes_stay_counted{
-    Audit1, "bytes-stay-counted", lockstep::kinds::harms::refused,
+    Audit1, "bytes-stay-counted", harms::refused,
     "a count of bytes that is not lowered when a name or value is removed"};
-const Promise entry_unreadable{Raft5, "entry-unreadable", lockstep::kinds::harms::disagree,
+const Promise entry_unreadable{Raft5, "entry-unreadable", harms::disagree,
                                "a command that is not decoded as it was encoded"};
-const Promise token_not_higher{Lock2, "token-not-higher", lockstep::kinds::harms::as_evidence,
+const Promise token_not_higher{Lock2, "token-not-higher", harms::as_evidence,
                                "a lock table that does not give each grant a higher token"};
-const Promise granted_twice{Lock6, "granted-twice", lockstep::kinds::harms::as_evidence,
+const Promise granted_twice{Lock6, "granted-twice", harms::as_evidence,
                             "a repeated acquire that the service takes for a new one"};
-const Promise time2_ended_early{Time2, "ended-early", lockstep::kinds::harms::as_evidence,
+const Promise time2_ended_early{Time2, "ended-early", harms::as_evidence,
                                 "a lock delay that is skipped or cut short"};
-const Promise time3_ended_early{Time3, "ended-early", lockstep::kinds::harms::as_evidence,
+const Promise time3_ended_early{Time3, "ended-early", harms::as_evidence,
                                 "a limit on holds that is counted from too early or for the wrong "
                                 "grant, or that is not the session's own"};
 const Promise expired_early{
-    Lock3, "expired-early", lockstep::kinds::harms::as_evidence,
+    Lock3, "expired-early", harms::as_evidence,
     "a leader that ends a lease without counting all the time that an answer has "
     "promised"};
-const Promise session_not_committed{Grant1, "session-not-committed",
-                                    lockstep::kinds::harms::as_evidence,
+const Promise session_not_committed{Grant1, "session-not-committed", harms::as_evidence,
                                     "an answer that names a session which is not committed"};
 }  // namespace lockstep::adversary::kinds
 

@@ -15,8 +15,7 @@
 #include <vector>
 
 namespace lockstep::adversary::kinds {
-inline const Promise grant_never_applied{Grant1, "grant-never-applied",
-                                         lockstep::kinds::harms::as_evidence,
+inline const Promise grant_never_applied{Grant1, "grant-never-applied", harms::as_evidence,
                                          "an answer that names a grant which is not committed"};
 }  // namespace lockstep::adversary::kinds
 

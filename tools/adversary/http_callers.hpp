@@ -50,7 +50,7 @@ private:
     std::string draw_page(std::string_view name, HttpCall& call, Choices& choices) const;
 
     Stage& stage_;
-    const HttpChecker& judge_;
+    const HttpChecker& checker_;
     const HttpCalls& calls_;
     /// So many of four acquires use a session. The seed draws it, because some bugs need many
     /// locks in one session, and others need many sessions.

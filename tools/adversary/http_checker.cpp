@@ -8,27 +8,27 @@
 
 namespace lockstep::adversary::kinds {
 const Promise answer_not_confirmed{
-    Quorum1, "answer-not-confirmed", lockstep::kinds::harms::stale,
+    Quorum1, "answer-not-confirmed", harms::stale,
     "a lease that is given without asking whether the leader still leads"};
-const Promise validity{Http1, "validity", lockstep::kinds::harms::misled,
+const Promise validity{Http1, "validity", harms::misled,
                        "a server that misreads or misjudges the text of a request"};
 const Promise notes_of_answer{
-    Http1, "notes-of-answer", lockstep::kinds::harms::misled,
+    Http1, "notes-of-answer", harms::misled,
     "an answer whose warning or list of members does not follow from its request"};
-const Promise well_formed{Http1, "well-formed", lockstep::kinds::harms::misled,
+const Promise well_formed{Http1, "well-formed", harms::misled,
                           "an answer that is written wrongly, or a request whose lock is misread"};
 const Promise release_not_committed{
-    Http1, "release-not-committed", lockstep::kinds::harms::misled,
+    Http1, "release-not-committed", harms::misled,
     "a release that is confirmed although the log has not ended this caller's grant"};
 const Promise full_lease{
-    Http1, "full-lease", lockstep::kinds::harms::misled,
+    Http1, "full-lease", harms::misled,
     "a lease that is misread, changed or mostly used up on its way through the "
     "server"};
 const Promise closed_but_kept{
-    Lock5, "closed-but-kept", lockstep::kinds::harms::as_evidence,
+    Lock5, "closed-but-kept", harms::as_evidence,
     "a close that is confirmed while a grant or wait of the session is left"};
 const Promise revocation_untrue{
-    Http1, "revocation-untrue", lockstep::kinds::harms::misled,
+    Http1, "revocation-untrue", harms::misled,
     "a revocation that is confirmed for the wrong grant, or before it has taken "
     "effect"};
 }  // namespace lockstep::adversary::kinds

@@ -17,20 +17,20 @@
 
 namespace lockstep::adversary::kinds {
 inline const Promise one_answer{
-    Http1, "one-answer", lockstep::kinds::harms::misled,
+    Http1, "one-answer", harms::misled,
     "a server that answers a call twice, or mixes up the numbers of its calls"};
 inline const Promise names_ended_grant{
-    Lin1, "names-ended-grant", lockstep::kinds::harms::misled,
+    Lin1, "names-ended-grant", harms::misled,
     "an answer from a state that was out of date when the call began, or that "
     "never existed"};
 inline const Promise answer_for_other_caller{
-    Grant1, "answer-for-other-caller", lockstep::kinds::harms::as_evidence,
+    Grant1, "answer-for-other-caller", harms::as_evidence,
     "a server that takes one caller or request for another"};
 inline const Promise live_grant_denied{
-    Keep1, "live-grant-denied", lockstep::kinds::harms::as_evidence,
+    Keep1, "live-grant-denied", harms::as_evidence,
     "an answer from a state or a lookup that misses a committed grant"};
 inline const Promise live_session_denied{
-    Keep1, "live-session-denied", lockstep::kinds::harms::as_evidence,
+    Keep1, "live-session-denied", harms::as_evidence,
     "an answer from a state or a lookup that misses a live session"};
 }  // namespace lockstep::adversary::kinds
 

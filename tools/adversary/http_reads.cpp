@@ -7,17 +7,17 @@
 
 namespace lockstep::adversary::kinds {
 const Promise hides_grant{
-    Lin1, "hides-grant", lockstep::kinds::harms::misled,
+    Lin1, "hides-grant", harms::misled,
     "a read from a state that was out of date when the call began, or that never "
     "existed"};
-const Promise times_of_grant{Http1, "times-of-grant", lockstep::kinds::harms::misled,
+const Promise times_of_grant{Http1, "times-of-grant", harms::misled,
                              "a server that counts the age or the minimum time of a grant wrongly"};
-const Promise page_of_list{Http1, "page-of-list", lockstep::kinds::harms::misled,
+const Promise page_of_list{Http1, "page-of-list", harms::misled,
                            "a list that applies its prefix, its start or its limit wrongly"};
-const Promise wait_lasts{Http1, "wait-lasts", lockstep::kinds::harms::misled,
+const Promise wait_lasts{Http1, "wait-lasts", harms::misled,
                          "a watch that ends without a reason, or misjudges whether the holder has "
                          "changed"};
-const Promise backup_misses_token{Lock2, "backup-misses-token", lockstep::kinds::harms::restore,
+const Promise backup_misses_token{Lock2, "backup-misses-token", harms::restore,
                                   "a backup that is taken from a state which lacks earlier grants"};
 }  // namespace lockstep::adversary::kinds
 

@@ -8,16 +8,15 @@
 #include <utility>
 
 namespace lockstep::adversary::kinds {
-const Promise owner_refused{Keep1, "owner-refused", lockstep::kinds::harms::refused,
+const Promise owner_refused{Keep1, "owner-refused", harms::refused,
                             "a wrong check of who owns a grant or session"};
-const Promise limit_not_reached{Grant2, "limit-not-reached", lockstep::kinds::harms::refused,
+const Promise limit_not_reached{Grant2, "limit-not-reached", harms::refused,
                                 "a limit that counts too much"};
-const Promise limit_of_empty_table{Grant2, "limit-of-empty-table", lockstep::kinds::harms::refused,
+const Promise limit_of_empty_table{Grant2, "limit-of-empty-table", harms::refused,
                                    "a limit that still counts what has ended"};
-const Promise upgrade_forgotten{Live2, "upgrade-forgotten", lockstep::kinds::harms::unserved,
+const Promise upgrade_forgotten{Live2, "upgrade-forgotten", harms::unserved,
                                 "a server that forgets that all members have been upgraded"};
-const Promise healthy_cluster_serves{Live2, "healthy-cluster-serves",
-                                     lockstep::kinds::harms::unserved,
+const Promise healthy_cluster_serves{Live2, "healthy-cluster-serves", harms::unserved,
                                      "a server that fails a call which the cluster could serve"};
 }  // namespace lockstep::adversary::kinds
 

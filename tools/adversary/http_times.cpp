@@ -8,22 +8,21 @@
 #include <algorithm>
 
 namespace lockstep::adversary::kinds {
-const Promise answer_late{Http1, "answer-late", lockstep::kinds::harms::unanswered,
+const Promise answer_late{Http1, "answer-late", harms::unanswered,
                           "a call that its server has lost, or whose timeout does not fire"};
-const Promise watch_wakes{Http1, "watch-wakes", lockstep::kinds::harms::unwatched,
+const Promise watch_wakes{Http1, "watch-wakes", harms::unwatched,
                           "a server that does not wake a watch when its own table changes"};
-const Promise healthy_cluster_answers{Live2, "healthy-cluster-answers",
-                                      lockstep::kinds::harms::unserved,
+const Promise healthy_cluster_answers{Live2, "healthy-cluster-answers", harms::unserved,
                                       "a call that a server has lost, or holds back"};
 const Promise waiter_not_told{
-    Wake2, "waiter-not-told", lockstep::kinds::harms::as_evidence,
+    Wake2, "waiter-not-told", harms::as_evidence,
     "a waiting call that its server does not wake, or does not try again, when "
     "the lock changes"};
 const Promise ended_late{
-    Time2, "ended-late", lockstep::kinds::harms::as_evidence,
+    Time2, "ended-late", harms::as_evidence,
     "a leader whose timer for a lock delay is late or missing, or has no effect"};
 const Promise grant_overdue{
-    Live3, "grant-overdue", lockstep::kinds::harms::as_evidence,
+    Live3, "grant-overdue", harms::as_evidence,
     "a leader that lets a grant last too long: its timer is set too late, is set "
     "again without a renewal, or has no effect"};
 }  // namespace lockstep::adversary::kinds

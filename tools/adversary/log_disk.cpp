@@ -4,8 +4,7 @@
 #include <utility>
 
 namespace lockstep::adversary::kinds {
-const Promise log_damaged{Raft7, "log-damaged", lockstep::kinds::harms::stays_down,
-                          log_would_be_damaged.looks_like};
+const Promise log_damaged{Raft7, "log-damaged", harms::stays_down, log_would_be_damaged.looks_like};
 }  // namespace lockstep::adversary::kinds
 
 namespace lockstep::adversary {

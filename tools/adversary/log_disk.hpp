@@ -17,7 +17,7 @@
 
 namespace lockstep::adversary::kinds {
 inline const Promise log_would_be_damaged{
-    Raft7, "log-would-be-damaged", lockstep::kinds::harms::stays_down,
+    Raft7, "log-would-be-damaged", harms::stays_down,
     "a server that leaves something on its disk which its own recovery refuses"};
 }  // namespace lockstep::adversary::kinds
 

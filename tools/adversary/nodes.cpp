@@ -13,10 +13,10 @@
 #include <utility>
 
 namespace lockstep::adversary::kinds {
-const Promise lease_not_timed{Lock3, "lease-not-timed", lockstep::kinds::harms::ends_early,
+const Promise lease_not_timed{Lock3, "lease-not-timed", harms::ends_early,
                               "an answer that promises more time than the leader's timer has left",
                               properties::Rule::LeasesHaveOneEnd};
-const Promise frame_unreadable{Audit1, "frame-unreadable", lockstep::kinds::harms::no_locks,
+const Promise frame_unreadable{Audit1, "frame-unreadable", harms::no_locks,
                                "a message between servers that is not decoded as it was encoded"};
 }  // namespace lockstep::adversary::kinds
 

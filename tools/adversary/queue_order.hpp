@@ -8,7 +8,7 @@
 #include <vector>
 
 namespace lockstep::adversary::kinds {
-inline const Promise overtaken{Lock4, "overtaken", lockstep::kinds::harms::as_evidence,
+inline const Promise overtaken{Lock4, "overtaken", harms::as_evidence,
                                "a waiter that does not keep its place in the queue"};
 }  // namespace lockstep::adversary::kinds
 

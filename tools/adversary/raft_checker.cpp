@@ -10,59 +10,58 @@
 #include <string>
 
 namespace lockstep::adversary::kinds {
-const Promise entry_of_no_leader{Raft3, "entry-of-no-leader", lockstep::kinds::harms::disagree,
+const Promise entry_of_no_leader{Raft3, "entry-of-no-leader", harms::disagree,
                                  "a server that gives an entry a wrong index or term"};
 const Promise members_not_from_log{
-    Raft9, "members-not-from-log", lockstep::kinds::harms::two_leaders,
+    Raft9, "members-not-from-log", harms::two_leaders,
     "a server whose list of members does not follow its log and snapshot",
     properties::Rule::MembersFollowTheLog};
-const Promise two_leaders{Raft1, "two-leaders", lockstep::kinds::harms::two_leaders,
+const Promise two_leaders{Raft1, "two-leaders", harms::two_leaders,
                           "an election that two candidates can win in one term"};
 const Promise leader_lacks_commit{
-    Raft4, "leader-lacks-commit", lockstep::kinds::harms::lost_in_failover,
+    Raft4, "leader-lacks-commit", harms::lost_in_failover,
     "an election that a server can win without all committed entries"};
 const Promise leader_without_votes{
-    Raft8, "leader-without-votes", lockstep::kinds::harms::two_leaders,
+    Raft8, "leader-without-votes", harms::two_leaders,
     "a candidate that counts something other than this term's votes of a majority "
     "of the voters",
     properties::Rule::QuorumsAreMajorities};
 const Promise quorums_do_not_meet{
-    Raft4, "quorums-do-not-meet", lockstep::kinds::harms::lost_in_failover,
+    Raft4, "quorums-do-not-meet", harms::lost_in_failover,
     "an election and a commit whose quorums can have no server in common"};
-const Promise leader_truncated_log{Raft2, "leader-truncated-log", lockstep::kinds::harms::disagree,
+const Promise leader_truncated_log{Raft2, "leader-truncated-log", harms::disagree,
                                    "a leader that removes entries from its own log"};
-const Promise leader_takes_entry{Raft2, "leader-takes-entry", lockstep::kinds::harms::disagree,
+const Promise leader_takes_entry{Raft2, "leader-takes-entry", harms::disagree,
                                  "a leader that takes an entry of another term into its log"};
 const Promise logs_differ{
-    Raft3, "logs-differ", lockstep::kinds::harms::disagree,
+    Raft3, "logs-differ", harms::disagree,
     "a server whose log keeps or takes an entry that conflicts with its leader's "
     "log"};
 const Promise changes_overlap{
-    Raft9, "changes-overlap", lockstep::kinds::harms::two_leaders,
+    Raft9, "changes-overlap", harms::two_leaders,
     "a leader that changes several voters at once, or before it is sure that the "
     "last change is committed",
     properties::Rule::OneChangeAtATime};
-const Promise commits_differ{Raft5, "commits-differ", lockstep::kinds::harms::disagree,
+const Promise commits_differ{Raft5, "commits-differ", harms::disagree,
                              "a commit of an entry that a majority has not accepted for good"};
-const Promise commit_not_durable{Quorum1, "commit-not-durable",
-                                 lockstep::kinds::harms::lost_in_failover,
+const Promise commit_not_durable{Quorum1, "commit-not-durable", harms::lost_in_failover,
                                  "a commit before a majority of the voters has the entry on disk",
                                  properties::Rule::QuorumsAreMajorities};
 const Promise old_term_committed{
-    Raft4, "old-term-committed", lockstep::kinds::harms::lost_in_failover,
+    Raft4, "old-term-committed", harms::lost_in_failover,
     "a leader that commits an entry of an earlier term by counting its copies"};
-const Promise two_votes{Raft6, "two-votes", lockstep::kinds::harms::two_leaders,
+const Promise two_votes{Raft6, "two-votes", harms::two_leaders,
                         "a server that forgets or ignores its vote within a term"};
-const Promise vote_lost{Raft7, "vote-lost", lockstep::kinds::harms::forgets,
+const Promise vote_lost{Raft7, "vote-lost", harms::forgets,
                         "a restart that does not bring back a synced vote"};
 const Promise vote_not_durable{
-    Raft7, "vote-not-durable", lockstep::kinds::harms::forgets,
+    Raft7, "vote-not-durable", harms::forgets,
     "a server that relies on a vote which a restart might not bring back"};
 const Promise entries_not_durable{
-    Raft7, "entries-not-durable", lockstep::kinds::harms::forgets,
+    Raft7, "entries-not-durable", harms::forgets,
     "a server that has acknowledged an entry which a restart might not bring back"};
 const Promise acknowledges_other_entry{
-    Raft7, "acknowledges-other-entry", lockstep::kinds::harms::lost_in_failover,
+    Raft7, "acknowledges-other-entry", harms::lost_in_failover,
     "a follower that acknowledges more than its log has in common with its leader's"};
 }  // namespace lockstep::adversary::kinds
 

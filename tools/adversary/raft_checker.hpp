@@ -16,7 +16,7 @@
 #include <vector>
 
 namespace lockstep::adversary::kinds {
-inline const Promise entries_lost{Raft7, "entries-lost", lockstep::kinds::harms::forgets,
+inline const Promise entries_lost{Raft7, "entries-lost", harms::forgets,
                                   "a restart that does not bring back all synced entries"};
 }  // namespace lockstep::adversary::kinds
 

@@ -9,9 +9,9 @@
 
 namespace lockstep::adversary::kinds {
 const Promise damage_unnoticed{
-    Raft7, "damage-unnoticed", lockstep::kinds::harms::forgets,
+    Raft7, "damage-unnoticed", harms::forgets,
     "a recovery that takes damage to synced data for a torn write, or overlooks it"};
-const Promise foreign_log_used{Raft7, "foreign-log-used", lockstep::kinds::harms::forgets,
+const Promise foreign_log_used{Raft7, "foreign-log-used", harms::forgets,
                                "a recovery that does not check whose log file it reads"};
 }  // namespace lockstep::adversary::kinds
 

@@ -9,13 +9,13 @@
 
 namespace lockstep::adversary::kinds {
 const Promise applied_out_of_order{
-    Raft5, "applied-out-of-order", lockstep::kinds::harms::disagree,
+    Raft5, "applied-out-of-order", harms::disagree,
     "a replica that skips or repeats an entry, or applies one that is not committed"};
 const Promise snapshot_garbled{
-    Raft5, "snapshot-garbled", lockstep::kinds::harms::disagree,
+    Raft5, "snapshot-garbled", harms::disagree,
     "a snapshot whose bytes are changed or mixed while it is sent or stored"};
 const Promise read_misses_commit{
-    Quorum1, "read-misses-commit", lockstep::kinds::harms::stale,
+    Quorum1, "read-misses-commit", harms::stale,
     "a leader that serves a read before it knows all that is committed"};
 }  // namespace lockstep::adversary::kinds
 

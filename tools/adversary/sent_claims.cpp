@@ -8,32 +8,31 @@
 
 namespace lockstep::adversary::kinds {
 const Promise pre_vote_for_older_log{
-    Raft4, "pre-vote-for-older-log", lockstep::kinds::harms::lost_in_failover,
+    Raft4, "pre-vote-for-older-log", harms::lost_in_failover,
     "a pre-vote that does not compare the candidate's log with all of the voter's",
     properties::Rule::PreVotesCompareLogs};
 const Promise vote_for_older_log{
-    Raft4, "vote-for-older-log", lockstep::kinds::harms::lost_in_failover,
+    Raft4, "vote-for-older-log", harms::lost_in_failover,
     "a voter that does not compare the candidate's log with all of its own"};
-const Promise offers_other_log{Raft4, "offers-other-log", lockstep::kinds::harms::lost_in_failover,
+const Promise offers_other_log{Raft4, "offers-other-log", harms::lost_in_failover,
                                "a candidate that asks for votes with a newer log than it has"};
 const Promise offered_log_not_durable{
-    Raft4, "offered-log-not-durable", lockstep::kinds::harms::lost_in_failover,
+    Raft4, "offered-log-not-durable", harms::lost_in_failover,
     "a candidate that asks for votes before its term or its log is safe on its disk",
     properties::Rule::OfferedLogIsDurable};
-const Promise sends_other_log{Raft3, "sends-other-log", lockstep::kinds::harms::disagree,
+const Promise sends_other_log{Raft3, "sends-other-log", harms::disagree,
                               "a message that does not agree with the log of its term's leader"};
 const Promise sends_uncommitted{
-    Raft5, "sends-uncommitted", lockstep::kinds::harms::disagree,
+    Raft5, "sends-uncommitted", harms::disagree,
     "a leader that passes an entry off as committed although it is not"};
 const Promise confirmed_after_replacement{
-    Quorum1, "confirmed-after-replacement", lockstep::kinds::harms::stale,
+    Quorum1, "confirmed-after-replacement", harms::stale,
     "a leader that still answers after another server has been elected"};
 const Promise confirmed_without_majority{
-    Quorum1, "confirmed-without-majority", lockstep::kinds::harms::stale,
+    Quorum1, "confirmed-without-majority", harms::stale,
     "a leader that answers without hearing from a majority after the request",
     properties::Rule::WaitingMeansARound};
-const Promise confirmed_without_leading{Quorum1, "confirmed-without-leading",
-                                        lockstep::kinds::harms::stale,
+const Promise confirmed_without_leading{Quorum1, "confirmed-without-leading", harms::stale,
                                         "a server that answers although it does not lead its term",
                                         properties::Rule::OnlyLeadersAnswer};
 }  // namespace lockstep::adversary::kinds
@@ -70,9 +69,9 @@ void RaftChecker::check_vote(NodeId from, NodeId to, const raft::VoteReply& vote
         stage_.tell(vote.pre ? NoteKind::Plain : NoteKind::Vote, from,
                     "gives n{} its {} for term {}{}", cite(to), what, cite(vote.term),
                     stage_.in_shard(group_));
-    const auto requested = seen(from).candidacies.find({to, vote.term, vote.pre});
+    const auto candidacy = seen(from).candidacies.find({to, vote.term, vote.pre});
     const auto clue = [&] {
-        const Candidacy& logs = requested->second;
+        const Candidacy& logs = candidacy->second;
         return Clue{
             fmt::format("The candidate's log ends with entry {} of term {}, and the voter's "
                         "with entry {} of term {}.",
@@ -81,7 +80,7 @@ void RaftChecker::check_vote(NodeId from, NodeId to, const raft::VoteReply& vote
     };
     LOCKSTEP_PROMISE_WITH(
         stage_, vote.pre ? kinds::pre_vote_for_older_log : kinds::vote_for_older_log,
-        requested == seen(from).candidacies.end() || requested->second.deserves, clue(),
+        candidacy == seen(from).candidacies.end() || candidacy->second.deserves, clue(),
         "n{} gives n{} its {} for term {}{}, although its own log is newer", from.value, to.value,
         what, vote.term.value, stage_.in_shard(group_));
     if (!vote.pre) on_vote(from, {vote.term, to});
@@ -122,14 +121,14 @@ void RaftChecker::check_acknowledgement(NodeId from, NodeId to, Term term, LogIn
     check_disk(from);
 }
 
-void RaftChecker::check_confirmation(NodeId id, std::uint64_t requested, bool has_waited,
+void RaftChecker::check_confirmation(NodeId id, std::uint64_t candidacy, bool has_waited,
                                      std::string_view deed) {
     const Seen& own = seen(id);
     // One step may answer first, and then step down.
     const Term term = own.led == own.term_before ? own.led : own.term;
     const auto successor =
         std::find_if(reigns_.upper_bound(term.value), reigns_.end(), [&](const auto& later) {
-            return later.second.leader && later.second.elected.step < requested;
+            return later.second.leader && later.second.elected.step < candidacy;
         });
     const char* of_clocks =
         has_waited || stage_.relies_on_clocks()
@@ -147,10 +146,10 @@ void RaftChecker::check_confirmation(NodeId id, std::uint64_t requested, bool ha
                      "n{} {}, but does not lead its term {}{}", id.value, deed, term.value,
                      stage_.in_shard(group_));
     LOCKSTEP_PROMISE(stage_, kinds::confirmed_without_majority,
-                     !has_waited || term != own.led || is_confirmed(id, requested),
+                     !has_waited || term != own.led || is_confirmed(id, candidacy),
                      "n{} {}{}, but no majority has answered it since the question", id.value, deed,
                      stage_.in_shard(group_));
-    confirmed_ = std::max(confirmed_, requested);
+    confirmed_ = std::max(confirmed_, candidacy);
 }
 
 }  // namespace lockstep::adversary

@@ -13,10 +13,10 @@
 
 namespace lockstep::adversary::kinds {
 const Promise end_not_committed{
-    Quorum1, "end-not-committed", lockstep::kinds::harms::misled,
+    Quorum1, "end-not-committed", harms::misled,
     "a release or a close that is confirmed although the log has not made it"};
 const Promise session_overdue{
-    Live3, "session-overdue", lockstep::kinds::harms::no_end,
+    Live3, "session-overdue", harms::no_end,
     "a leader whose timer for a lease or a lock delay is missing, or has no effect"};
 }  // namespace lockstep::adversary::kinds
 

@@ -33,7 +33,7 @@ constexpr std::array<std::string_view, 5> telling_scenarios{
     "holder-dies-at-the-end-of-trouble-on-lockstepd", "calm"};
 /// Shortens the fault-free scenarios to 15 s, which is long enough for the comparison. Despite its
 /// name, `faults_for` also sets the length of a run without faults.
-constexpr const char* short_fault_free = "run.faults_for=15s";
+constexpr const char* short_calm = "run.faults_for=15s";
 constexpr const char* unreadable = "the baseline cannot read the scenario";
 
 struct ComparedFigure {
@@ -117,7 +117,7 @@ std::vector<ComparedScenario> scenarios_to_compare(const GatePlan& plan, bool ar
         const auto found = std::ranges::find(plan.repeats, name, &harness::Repeat::scenario);
         if (are_named || found == plan.repeats.end()) continue;
         harness::Repeat repeat = *found;
-        if (name.starts_with("calm")) repeat.sets.insert(repeat.sets.begin(), short_fault_free);
+        if (name.starts_with("calm")) repeat.sets.insert(repeat.sets.begin(), short_calm);
         if (auto loaded = harness::load_scenario(repeat.scenario, repeat.sets))
             all.push_back({std::move(loaded).value(), std::move(repeat)});
     }

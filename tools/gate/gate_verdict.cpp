@@ -176,10 +176,10 @@ std::vector<harness::ResultLine> verdict_lines(const GateReport& report) {
                                  "the failure is known or pre-existing",
                              text::Tone::Warn});
     }
-    for (const auto& [inconclusive_reason, entry] : report.accepted_doubts)
+    for (const auto& [violated, entry] : report.accepted_doubts)
         lines.push_back({"known",
                          fmt::format("{} was violated under settings that may be too tight ({})",
-                                     inconclusive_reason.second, entry),
+                                     violated.second, entry),
                          text::Tone::Warn});
     for (const std::string& statement : report.design)
         lines.push_back({"design", statement, text::Tone::Warn});

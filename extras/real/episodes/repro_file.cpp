@@ -173,7 +173,7 @@ Error error_at(const ReproFile& file, const std::string& key, const std::string&
     return {fmt::format("{}: {}", key, message), file.path, file.file.line_of(key)};
 }
 
-Result<void> objection_to(const ReproFile& file) {
+Result<void> check_file(const ReproFile& file) {
     // [repro] comes last, so it is incomplete in a file that was cut off.
     for (const char* key : {"live.format", "episode.seed", "episode.clients", "episode.length",
                             "repro.kind", "repro.digest", "repro.version"})
@@ -243,7 +243,7 @@ Result<void> ReproFile::read(const std::string& from, std::uint64_t newest_forma
     repro.episode_line = file.line_of("episode");
     for (std::size_t i = 1; i <= faults.size(); ++i)
         repro.fault_lines.push_back(file.line_of(fmt::format("fault[{}]", i)));
-    return objection_to(*this);
+    return check_file(*this);
 }
 
 Error ReproFile::wrong(const std::string& key, const std::string& expected,

@@ -10,7 +10,7 @@
 #include <utility>
 
 namespace lockstep::adversary::kinds {
-const Promise lock_never_free{Live3, "lock-never-free", lockstep::kinds::harms::unserved,
+const Promise lock_never_free{Live3, "lock-never-free", harms::unserved,
                               "a grant or a delay that no timer ends, or servers that never "
                               "serve again"};
 const Promise waiter_never_served{
@@ -18,7 +18,7 @@ const Promise waiter_never_served{
     "a client that relies on one message for its grant, or that keeps a grant which it does not "
     "know of"};
 const Promise snapshot_changes_grants{
-    Raft5, "snapshot-changes-grants", lockstep::kinds::harms::disagree,
+    Raft5, "snapshot-changes-grants", harms::disagree,
     "a part of the state that follows from the log, but is missing in the snapshot"};
 }  // namespace lockstep::adversary::kinds
 

@@ -12,10 +12,10 @@ const Promise two_holders{Belief1, "two-holders",
 const Promise token_does_not_rise{
     Lock2, "token-does-not-rise", "a resource cannot tell the new holder from an earlier one",
     "a token that is given out twice, or a grant that is reported after its end"};
-const Promise lock_taken_early{Grant1, "lock-taken-early", lockstep::kinds::harms::ends_early,
+const Promise lock_taken_early{Grant1, "lock-taken-early", harms::ends_early,
                                "servers that end a grant before the time that they have promised"};
 const Promise lock_lost_without_fault{
-    Live4, "lock-lost-without-fault", lockstep::kinds::harms::unserved,
+    Live4, "lock-lost-without-fault", harms::unserved,
     "a client whose renewals do not get through while it has many other calls"};
 }  // namespace lockstep::adversary::kinds
 

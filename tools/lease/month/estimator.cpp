@@ -18,7 +18,8 @@ double caution_for(double values) {
 }
 
 double cost_of(const Incident& one, const Weights& weights) {
-    return weights.interruption * (one.interruptions + static_cast<double>(one.noise) / million) +
+    return weights.interruption *
+               (one.interruptions + static_cast<double>(one.control_variate) / million) +
            weights.blocked * in_seconds(one.blocked) + weights.stalled * in_seconds(one.stalled);
 }
 

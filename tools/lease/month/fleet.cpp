@@ -111,7 +111,7 @@ std::string take_lengths(const Scenario& scenario, std::vector<Hazard>& hazards)
     return "";
 }
 
-Scenario without_fault(Scenario scenario) {
+Scenario without_faults(Scenario scenario) {
     scenario.faults.clear();
     scenario.draws.clear();
     scenario.required_marks.clear();
@@ -163,20 +163,20 @@ Result<Fleet> fleet_of(const Scenario& scenario) {
         return refused(why);
     double one_server_down = 0;
     for (const Hazard& hazard : fleet.hazards)
-        (hazard.hits_one_server ? one_server_down : fleet.faulty) +=
+        (hazard.hits_one_server ? one_server_down : fleet.share_in_incidents) +=
             hazard.a_month * in_months(hazard.length.min + hazard.length.max) / 2;
-    if (fleet.faulty > 0.01)
+    if (fleet.share_in_incidents > 0.01)
         return refused(
             fmt::format("a worker is in an incident {:.3g}% of the time. Above 1%, incidents "
                         "overlap, and their "
                         "costs do not add up. Leave out the shortest pauses, or lower a frequency",
-                        std::min(fleet.faulty, 1.0) * 100));
+                        std::min(fleet.share_in_incidents, 1.0) * 100));
     if (one_server_down > 0.01)
         return refused(fmt::format(
             "a server is out {:.3g}% of the time. Above 1%, incidents overlap, and the majority is "
             "lost. Shorten these faults, and add such outages as faults of all \"servers\"",
             std::min(one_server_down, 1.0) * 100));
-    fleet.fault_free = without_fault(scenario);
+    fleet.fault_free = without_faults(scenario);
     measure_pace(fleet);
     return fleet;
 }

@@ -25,12 +25,12 @@ struct Hazard {
 struct Fleet {
     scenario::Scenario fault_free;  ///< without faults, and without limits that they could break
     std::vector<Hazard> hazards;
-    std::size_t locks = 0;  ///< that the workers use
-    Duration job;           ///< how long a worker holds its lock on average
-    Duration until_busy;    ///< by then, each worker has asked for a lock
-    Duration until_mixed;   ///< by then, the jobs no longer begin and end together
-    Duration until_steady;  ///< by then, the queues have their usual lengths
-    double faulty = 0;      ///< the share of its time that a worker is in an incident
+    std::size_t locks = 0;          ///< that the workers use
+    Duration job;                   ///< how long a worker holds its lock on average
+    Duration until_busy;            ///< by then, each worker has asked for a lock
+    Duration until_mixed;           ///< by then, the jobs no longer begin and end together
+    Duration until_steady;          ///< by then, the queues have their usual lengths
+    double share_in_incidents = 0;  ///< the share of its time that a worker is in an incident
 };
 
 /// The error says why a month of this scenario cannot be priced.

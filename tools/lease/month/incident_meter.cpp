@@ -21,7 +21,7 @@ IncidentMeter::IncidentMeter(const scenario::Resolved& run, MeterPlan plan)
     : plan_(std::move(plan)),
       attempt_of_fault_(run.listed_positions),
       first_worker_(static_cast<std::uint32_t>(run.servers.size() + 1)),
-      noise_(hash_words(run.seed, hash_name("month/targets"))),
+      random_(hash_words(run.seed, hash_name("month/targets"))),
       counted_to_(plan_.from) {
     state_.add(*this);
     const bool has_one_lock = run.workload.kind == scenario::WorkloadKind::Election;
@@ -64,8 +64,9 @@ std::vector<sim::ProcessId> IncidentMeter::candidates(Role role) {
     return found;
 }
 
-std::int64_t IncidentMeter::noise_of(const Attempt& attempt, std::span<const sim::ProcessId> all,
-                                     sim::ProcessId target) {
+std::int64_t IncidentMeter::control_variate_of(const Attempt& attempt,
+                                               std::span<const sim::ProcessId> all,
+                                               sim::ProcessId target) {
     if (attempt.longest.ns == 0) return 0;
     const auto time_left = [this](sim::ProcessId one) {
         return worker_of(one)->renewed + plan_.deadline - now_;
@@ -85,12 +86,12 @@ std::optional<sim::ProcessId> IncidentMeter::choose(std::size_t fault) {
     now_ = attempt.at;
     const std::vector<sim::ProcessId> all = candidates(attempt.role);
     if (all.empty()) return sim::ProcessId();
-    const sim::ProcessId target = all[noise_.below(all.size())];
+    const sim::ProcessId target = all[random_.below(all.size())];
     Worker& worker = *worker_of(target);
     worker.hit =
         &hits_.emplace_back(Incident{number, target.value, static_cast<std::uint32_t>(all.size())},
                             now_ + attempt.reach);
-    worker.hit->incident.noise = noise_of(attempt, all, target);
+    worker.hit->incident.control_variate = control_variate_of(attempt, all, target);
     worker.rested = worker.hit->until + plan_.renewal;
     leave_out(worker.rested, 1);
     if (attempt.role != Role::Idle) locks_[worker.lock].hit = worker.hit;

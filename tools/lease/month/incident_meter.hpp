@@ -81,8 +81,8 @@ private:
     bool is_disturbed(const Lock& lock) const;
     bool lasts(const Hit* hit) const { return hit != nullptr && now_ <= hit->until; }
     std::vector<sim::ProcessId> candidates(Role role);
-    std::int64_t noise_of(const Attempt& attempt, std::span<const sim::ProcessId> all,
-                          sim::ProcessId target);
+    std::int64_t control_variate_of(const Attempt& attempt, std::span<const sim::ProcessId> all,
+                                    sim::ProcessId target);
     void begin_fault(const world::Stamp& stamp, std::size_t attempt);
     void leave_out(Duration until, std::int64_t workers);
     void set_seeking(sim::ProcessId process, bool seeks);
@@ -94,7 +94,7 @@ private:
     const MeterPlan plan_;
     const std::vector<std::size_t> attempt_of_fault_;
     const std::uint32_t first_worker_;
-    Prng noise_;
+    Prng random_;
     RunState state_;
     Duration now_;
     std::vector<Worker> workers_;

@@ -121,7 +121,7 @@ SweepView month_view(const ScenarioSweep& sweep) {
             "an interruption costs {} (--loss-cost). Incidents do not overlap: a worker is in "
             "one {}% of the time",
             cost_text(sweep.question.value_or(MonthQuestion()).loss_cost_s),
-            number_text(sweep.faulty * 100)));
+            number_text(sweep.share_in_incidents * 100)));
     return view;
 }
 

@@ -255,14 +255,14 @@ private:
 Result<ScenarioSweep> sweep_month(const SweepRequest& request, const MonthQuestion& question) {
     std::deque<Group> groups;
     SweepRequest fault_free = request;
-    double faulty = 0;
+    double share_in_incidents = 0;
     for (auto [given, variant] : std::views::zip(request.variants, fault_free.variants)) {
         auto fleet = fleet_of(given.scenario);
         if (!fleet) return fleet.error();
         if (const auto status = check_targets(fleet.value(), question.wants); !status)
             return status.error();
         variant.scenario = fleet.value().fault_free;
-        faulty = std::max(faulty, fleet.value().faulty);
+        share_in_incidents = std::max(share_in_incidents, fleet.value().share_in_incidents);
         groups.push_back({&given.scenario, std::move(fleet).value()});
     }
     const harness::StopSignals signals;
@@ -277,7 +277,7 @@ Result<ScenarioSweep> sweep_month(const SweepRequest& request, const MonthQuesti
     sweep.variants = request.variants;
     sweep.scenario = request.variants.front().scenario;
     sweep.question = question;
-    sweep.faulty = faulty;
+    sweep.share_in_incidents = share_in_incidents;
     choose_leases(sweep);
     harness::Tally without_demands(sweep.scenario.name, {});
     return ScenarioSweep{std::move(sweep), settle(std::span(&without_demands, 1), nullptr)};

@@ -55,11 +55,11 @@ struct Incident {
     /// How many interruptions an average draw of worker and length promised, less those that this
     /// draw promised, in millionths. Its mean is zero even if the promise is wrong. So adding it
     /// removes only chance (a control variate).
-    std::int64_t noise = 0;
+    std::int64_t control_variate = 0;
 };
 inline auto members_of(Incident& one) {
     return std::tie(one.attempt, one.worker, one.candidates, one.interruptions, one.blocked,
-                    one.stalled, one.noise);
+                    one.stalled, one.control_variate);
 }
 
 /// The roles during a stretch of a run without faults.

@@ -76,7 +76,7 @@ struct SweepRuns {
     std::vector<Variant> variants = {};
     // These two only if the faults have frequencies.
     std::optional<month::MonthQuestion> question = {};
-    double faulty = 0;  ///< the share of its time that a worker is in an incident
+    double share_in_incidents = 0;  ///< the share of its time that a worker is in an incident
 
     const scenario::Scenario& scenario_of(const LeaseRow& row) const {
         return variants.at(row.variant).scenario;

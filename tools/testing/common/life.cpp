@@ -175,7 +175,7 @@ Strand* Life::enter() {
     return strand;
 }
 
-void Life::on_link_fault(Strand& strand) {
+void Life::on_fault(Strand& strand) {
     strand.turn.had_trouble = true;
     run_.evidence.add(Evidence::FaultMetWork);
 }

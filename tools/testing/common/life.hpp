@@ -103,7 +103,7 @@ private:
     Task start_task(const std::function<void()>& body) override;
     bool run_as(Strand& strand, const std::function<void()>& body);
     void count_poll() const;
-    void on_link_fault(Strand& strand);
+    void on_fault(Strand& strand);
 
     /// Does the work of a call in which time may pass.
     template <class Work>

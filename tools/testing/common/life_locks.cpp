@@ -78,7 +78,7 @@ void Life::lose(Hold& hold) {
     hold.loss = run_.note(worker_, Journal::Weight::Failure,
                           [&hold] { return "has lost " + hold.lock->name; });
     run_.mark_as_loss(hold.loss);
-    for (const auto& strand : strands_) on_link_fault(*strand);
+    for (const auto& strand : strands_) on_fault(*strand);
     stir();
 }
 

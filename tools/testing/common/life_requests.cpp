@@ -161,14 +161,14 @@ Answer Life::finish(Strand& strand, Request& request) {
         request.unanswered = run_.note(worker_, Journal::Weight::Failure, [&request] {
             return fmt::format("gets no answer about {} in time", request.name);
         });
-        on_link_fault(strand);
+        on_fault(strand);
         return {.timed_out = true};
     }
     if (request.accepted != true) {
         run_.note(worker_, Journal::Weight::Failure, [&request] {
             return fmt::format("hears that its request about {} is refused", request.name);
         });
-        on_link_fault(strand);
+        on_fault(strand);
         return {.refused = true};
     }
     if (request.kind == Kind::Read || request.basis != nullptr || request.overwrites)

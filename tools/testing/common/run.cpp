@@ -25,10 +25,10 @@ std::string decision_text(const Request& request, bool took_effect) {
 
 }  // namespace
 
-Run::Run(const Plan& test, const Pace& fault_free, Setting world, Rules wanted, Evidence& seen)
+Run::Run(const Plan& test, const Pace& measured, Setting world, Rules wanted, Evidence& seen)
     : Journal(wanted),
       plan(test),
-      pace(fault_free),
+      pace(measured),
       setting(std::move(world)),
       evidence(seen),
       store(setting.checking),

@@ -19,7 +19,7 @@ namespace lockstep::tools::testing {
 class Run : public Journal {
 public:
     /// All references must outlive the run.
-    Run(const Plan& test, const Pace& fault_free, Setting world, Rules wanted, Evidence& seen);
+    Run(const Plan& test, const Pace& measured, Setting world, Rules wanted, Evidence& seen);
 
     const NamedLock& lock_named(std::string_view name);
     Request& new_request();

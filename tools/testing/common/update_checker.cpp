@@ -45,7 +45,7 @@ void UpdateChecker::on_decided(const Request& request, bool took_effect) {
     if (keys_.size() <= request.key->number) keys_.resize(request.key->number + 1);
     History& history = keys_[request.key->number];
     add_worker(history.users, request, 0);
-    if (request.accepted != true) return judge_refusal(request, history);
+    if (request.accepted != true) return check_refusal(request, history);
     if (took_effect || request.token != no_token) add_worker(history.owners, request, 1);
     check_holder(request, history);
     if (!took_effect) return;
@@ -75,7 +75,7 @@ void UpdateChecker::add_worker(std::uint32_t& workers, const Request& request, s
     workers |= bit;
 }
 
-void UpdateChecker::judge_refusal(const Request& write, History& history) {
+void UpdateChecker::check_refusal(const Request& write, History& history) {
     if (write.kind != Request::Kind::Write || !write.released_early || write.turned_away) return;
     for (const Hold* hold : write.holds) {
         const Use& next = history.under(hold->lock);

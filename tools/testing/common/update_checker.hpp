@@ -54,7 +54,7 @@ private:
 
     bool replaces(const Request& write, const Request& other);
     void add_worker(std::uint32_t& workers, const Request& request, std::uint64_t role);
-    void judge_refusal(const Request& write, History& history);
+    void check_refusal(const Request& write, History& history);
     void check_holder(const Request& request, History& history);
     void check_under(const Hold& hold, const Request& write, History& history);
     void check_outsider(const Request& write, History& history);

@@ -401,20 +401,20 @@ std::string Exploration::tell(Failure& failure) const {
                        ? harness::failing_control_of(scenario_, run_seed(scenario_), run_seed)
                        : std::nullopt;
     if (control && control->lacks_failure_of(failure.why.property)) control.reset();
-    const repro::FailureToTell requested{
+    const repro::FailureToTell to_tell{
         control ? &control->scenario : &scenario_, {}, failure.seed, failure.why};
     repro::ShrunkFailure told;
     if (shrinks_) {
         repro::ShrinkOptions options;
         options.budget = std::chrono::minutes(2);
         options.most_tries = most_shrinking_tries;
-        told = repro::shrink_and_explain(requested, options);
+        told = repro::shrink_and_explain(to_tell, options);
         if (told.facts.doubt.empty()) failure.shrunk = told.repro;
     } else {
-        told.shrunk.scenario = *requested.scenario;
+        told.shrunk.scenario = *to_tell.scenario;
         told.shrunk.seed = told.facts.seed = failure.seed;
         told.facts.scenario = scenario_.name;
-        repro::tell_without_repro(requested, told);
+        repro::tell_without_repro(to_tell, told);
     }
     if (control) told.facts.control = control_text(*control);
     // The line below shows this very story again.

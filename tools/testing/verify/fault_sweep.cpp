@@ -65,7 +65,7 @@ std::vector<FaultSweep::Step> FaultSweep::late_steps() const {
     return late;
 }
 
-std::vector<FaultSweep::Injection> FaultSweep::injects_at(const Step& step) const {
+std::vector<FaultSweep::Injection> FaultSweep::injections_at(const Step& step) const {
     std::vector<Injection> injections;
     for (const Fault fault : all_faults) {
         if ((missing_at(step) & only(fault)) == 0) continue;

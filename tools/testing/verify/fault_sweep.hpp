@@ -42,7 +42,7 @@ public:
     /// After that run: the late steps that take a path for the first time.
     std::vector<Step> late_steps() const;
     /// Returns the runs that the step still needs.
-    std::vector<Injection> injects_at(const Step& step) const;
+    std::vector<Injection> injections_at(const Step& step) const;
     void aim(const Injection& injection) { injection_ = injection; }
     /// Aims at the run of that name. Returns false if it is no such name.
     bool repeat(std::string_view name);

@@ -14,7 +14,8 @@ namespace lockstep::tools::testing {
 /// Returns the groups of kinds of workers that have used the same locks, keys and services.
 std::vector<Workers> groups_in(const Run& run);
 
-/// Returns about how many calls the workers of Ground::cast make while each ends one turn.
+/// Returns about how many calls the workers of SearchState::participants make while each ends one
+/// turn.
 std::uint64_t calls_of_a_turn(const SearchState& search);
 
 }  // namespace lockstep::tools::testing

@@ -107,7 +107,7 @@ struct SearchState {
     /// For each IdealWorld::place_of() a step, the faults that have struck there in any run.
     std::unordered_map<std::uint64_t, Faults> injected{};
     Pace pace{};
-    std::uint64_t longest_fault_free =
+    std::uint64_t most_fault_free_calls =
         0;  ///< the most calls without a fault that a goal has needed
     Evidence evidence{};
     Habits habits{};

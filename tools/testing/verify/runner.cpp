@@ -78,14 +78,15 @@ std::unique_ptr<IdealWorld> Runner::measure_pace() {
     script.goes_on = false;
     pace.calls_to_goals = calls_of_a_probe / 10;  // gives this run its patience
     auto world = run(script);
-    const bool took_long = !world->has_failed() && world->end.calls() > 3 * usual_fault_free();
+    const bool took_long =
+        !world->has_failed() && world->end.calls() > 3 * usual_fault_free_calls();
     pace.calls_to_goals = took_long ? world->end.calls() : 0;
-    pace.turns_to_goals = took_long && search_.longest_fault_free > 0 ? world->end.turns() : 0;
+    pace.turns_to_goals = took_long && search_.most_fault_free_calls > 0 ? world->end.turns() : 0;
     pace.time_to_goals = took_long ? world->now() : Duration();
     return world->has_failed() ? std::move(world) : nullptr;
 }
 
-std::uint64_t Runner::usual_fault_free() const {
+std::uint64_t Runner::usual_fault_free_calls() const {
     return search_.plan.turns.size() * (std::max<std::uint64_t>(search_.pace.most_calls, 2) + 1);
 }
 
@@ -105,7 +106,7 @@ std::unique_ptr<IdealWorld> Runner::run_once(Script& script, std::uint64_t fault
 /// A promise about the end may only be judged at an end. So a run that misses it is made again,
 /// with a later end.
 std::unique_ptr<IdealWorld> Runner::run(Script& script) {
-    std::uint64_t fault_free = std::max(usual_fault_free(), search_.longest_fault_free);
+    std::uint64_t fault_free = std::max(usual_fault_free_calls(), search_.most_fault_free_calls);
     auto world = run_once(script, fault_free);
     if (!missed_goal(*world) || !search_.plan.has(StatedPromise::When::AtEnd)) return world;
     std::uint64_t calls = 0;
@@ -117,12 +118,12 @@ std::unique_ptr<IdealWorld> Runner::run(Script& script) {
                     ? fault_free
                     : std::min(longer->end.fault_free_calls(), fault_free);
         if (missed_goal(*longer)) continue;
-        if (!longer->has_failed()) search_.longest_fault_free = fault_free;
+        if (!longer->has_failed()) search_.most_fault_free_calls = fault_free;
         return longer;
     }
     // The shortest run has the best story.
     world.reset();
-    world = run_once(script, usual_fault_free());
+    world = run_once(script, usual_fault_free_calls());
     if (!missed_goal(*world)) world = run_once(script, fault_free);
     world->calls_in_vain = fault_free;
     return world;

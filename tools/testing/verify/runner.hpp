@@ -26,7 +26,7 @@ class Runner {
 public:
     explicit Runner(SearchState& search) : search_(search) {}
 
-    /// Measures Ground::pace in runs without faults. Returns a run that has failed, or null.
+    /// Measures SearchState::pace in runs without faults. Returns a run that has failed, or null.
     std::unique_ptr<IdealWorld> measure_pace();
     /// Returns the finished run. The script must outlive it.
     std::unique_ptr<IdealWorld> run(Script& script);
@@ -39,7 +39,7 @@ public:
 
 private:
     std::unique_ptr<IdealWorld> run_once(Script& script, std::uint64_t fault_free_calls);
-    std::uint64_t usual_fault_free() const;
+    std::uint64_t usual_fault_free_calls() const;
 
     SearchState& search_;
     std::vector<Workers> groups_;

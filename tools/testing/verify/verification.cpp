@@ -55,7 +55,7 @@ public:
 private:
     bool is_decided() const { return broken_ || !invalid_.empty(); }
     void search();
-    void search_cast(std::unique_ptr<IdealWorld>& failed_without_faults);
+    void search_group(std::unique_ptr<IdealWorld>& failed_without_faults);
     void try_first_rounds();
     void try_required_orders(std::unique_ptr<IdealWorld>& failed_without_faults);
     void run_in_order(AllInterleavings& orders);
@@ -133,18 +133,18 @@ void Attempt::search() {
         if (is_decided()) return;
         search_.participants = participants;
         limits_ = wanted;
-        search_cast(fault_free);
+        search_group(fault_free);
     }
 }
 
-void Attempt::search_cast(std::unique_ptr<IdealWorld>& failed_without_faults) {
+void Attempt::search_group(std::unique_ptr<IdealWorld>& failed_without_faults) {
     if (!failed_without_faults && !bounds_.most_runs && has_late_calls(search_)) try_first_rounds();
     try_required_orders(failed_without_faults);
-    const std::uint64_t fault_free_of_short_runs = search_.longest_fault_free;
+    const std::uint64_t calls_of_short_runs = search_.most_fault_free_calls;
     if (!is_decided() && faults_ > 0) try_single_faults();
     if (!is_decided() && covered_.finished_faults == faults_ - 1 && faults_ > required_faults_) {
         try_early_random_runs();
-        search_.longest_fault_free = fault_free_of_short_runs;
+        search_.most_fault_free_calls = calls_of_short_runs;
         if (!is_decided()) try_all_interleavings(faults_);
     }
     if (!is_decided()) try_random_runs();
@@ -286,12 +286,12 @@ void Attempt::try_single_faults() {
         covered_.calls_in_loops += step.in_loop && counts ? 1 : 0;
         if (step.in_loop && runner_.steps() >= last_step) continue;
         covered_.swept_in_loops += step.in_loop && counts ? 1 : 0;
-        for (const FaultSweep::Injection& injection : sweep.injects_at(step))
+        for (const FaultSweep::Injection& injection : sweep.injections_at(step))
             run_sweep(sweep, injection);
     }
     run_sweep(sweep, sweep.far_look());
     for (const FaultSweep::Step& step : sweep.late_steps())
-        for (const FaultSweep::Injection& injection : sweep.injects_at(step))
+        for (const FaultSweep::Injection& injection : sweep.injections_at(step))
             run_sweep(sweep, injection);
 }
 
