@@ -89,9 +89,10 @@ Result<void> refuse_half_used(const std::string& option, const Source& source) {
                      "", 0, 0};
     };
     const bool has_rate = source.said.contains('/');
-    if (option == "--rtt" || option == "--disk")
+    if (option == "--rtt" || option == "--disk") {
         if (!has_rate) return {};
-    return refused("has a rate, but the lengths apply to every request", "1ms..5ms");
+        return refused("has a rate, but the lengths apply to every request", "1ms..5ms");
+    }
     // The length of a failover alone gives the figure "failover adds".
     if (!has_rate && option != "--failovers")
         return refused("does not say how often this happens", "2/month x 5s..90s");
