@@ -9,6 +9,17 @@
 namespace lockstep::test::layout::namespaces {
 namespace {
 
+/// The namespaces that a file may open although they name none of its folders.
+bool is_exempt(std::string_view name, std::string_view path) {
+    return name == "kinds" ||  // each checker adds its kinds of violations to this one list
+           name == "sim" ||    // each message specialises sim::PayloadTraits
+           (name == "gen" && path == "tools/testing/rapidcheck.hpp") ||  // a public name
+           (name == "probe" && path == "core/base/probe.hpp") ||
+           (name == "systems" && path.starts_with("scenarios/plan/known_systems.")) ||
+           // packed() finds members_of() only in the namespace of its argument.
+           (name == "harness" && path == "extras/real/episodes/result.hpp");
+}
+
 /// True if the block from `at` on has only forward declarations, such as `struct Outcome;`.
 bool only_declares(const std::vector<Token>& tokens, std::size_t at) {
     for (; at < tokens.size() && tokens[at].text != "}"; ++at)
@@ -33,8 +44,7 @@ std::vector<std::string> misplaced_in(const std::string& path, std::string_view 
         const auto is_folder = [&](const std::string& one) {
             return ("/" + path).contains("/" + one + "/");
         };
-        // Each checker adds its kinds of violations to the one list in `kinds`.
-        if (name != "kinds" && !is_folder(name) && !is_folder(name + "s") &&
+        if (!is_exempt(name, path) && !is_folder(name) && !is_folder(name + "s") &&
             !only_declares(tokens, block + 1))
             names.push_back(name);
     }
