@@ -23,7 +23,7 @@ Duration own_time(const scenario::Scenario& run, const world::ServiceFace& face,
     const auto setting = std::ranges::find(face.settings, name, &world::SettingFace::name);
     Duration time;
     if (setting != face.settings.end())
-        (void)scenario::parse(
+        std::ignore = scenario::parse(
             scenario::value_of(run, "service_settings." + name).value_or(setting->by_default),
             time);
     return time;

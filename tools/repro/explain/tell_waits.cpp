@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 
 namespace lockstep::repro {
 namespace {
@@ -74,9 +75,9 @@ Reserve reserve_of(const Telling& t) {
     if (alias == face.aliases.end()) return reserve;
     for (const world::SettingFace& setting : face.settings)
         if (setting.name == alias->setting)
-            (void)scenario::parse(setting.by_default, reserve.lock_delay);
+            std::ignore = scenario::parse(setting.by_default, reserve.lock_delay);
     for (const auto& [name, text] : t.settings.service_settings)
-        if (name == alias->setting) (void)scenario::parse(text, reserve.lock_delay);
+        if (name == alias->setting) std::ignore = scenario::parse(text, reserve.lock_delay);
     return reserve;
 }
 

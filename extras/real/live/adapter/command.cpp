@@ -218,7 +218,7 @@ Result<std::filesystem::path> new_results_folder(const Setup& setup) {
     std::error_code error;
     std::filesystem::create_directories(parent, error);
     for (int number = 1; !error; ++number) {
-        const std::filesystem::path folder =
+        std::filesystem::path folder =
             parent /
             fmt::format("{}-{}", setup.server == nullptr ? "server" : setup.server->name, number);
         if (std::filesystem::create_directory(folder, error)) return folder;

@@ -221,7 +221,7 @@ private:
         auto worst = worst_of(or_refusal(history::judge_events(paths)), subject_.known);
         if (!worst) return worst;
         for (std::size_t i = 0; i < paths.size(); ++i)
-            (void)copy_bytes(
+            std::ignore = copy_bytes(
                 paths[i], fmt::format("{}.{}.events", files_.stem, real::name_of(Party{true, i})));
         return worst;
     }

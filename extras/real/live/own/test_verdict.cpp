@@ -84,7 +84,8 @@ Result<TestResult> conclude(const Service& service, Observation observation, Tes
     const std::filesystem::path store_log = result.store_log;
     result.store = read_store_log(store_log);
     result.store_log = std::filesystem::path(history).replace_extension("store.log");
-    (void)copy_bytes(store_log, result.store_log);  // without this copy, the verdict is still right
+    std::ignore =
+        copy_bytes(store_log, result.store_log);  // without this copy, the verdict is still right
     result.culprit = culprit_of(result.report, result.options.lock.careful);
     if (!event_files) return event_files.error();
     if (!event_files.value().empty()) {
