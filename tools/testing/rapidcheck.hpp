@@ -244,7 +244,7 @@ inline bool is_final_case() {
     if (rc::detail::configuration().testParams.disableShrinking) return true;
     const auto shrinks = [](bool is_final) {
         return is_final ? rc::Seq<bool>() : rc::seq::just(true);
-    };
+    };  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the returned Seq owns it
     return *rc::gen::shrink(rc::gen::just(false), shrinks).as("is shrunk");
 }
 
