@@ -10,9 +10,9 @@
 
 namespace lockstep::harness {
 
-/// Returns the control that checked_run() takes in place of the seed's own run, unless only that
-/// run violates `failed`. Whoever explains or shrinks this failure must use its scenario. All runs
-/// happen in child processes.
+/// Returns the control run that checked_run() reports in place of the seed's own run. Returns none
+/// if only the seed's own run violates `failed`. To explain or shrink the failure, use the scenario
+/// of the control run. All runs happen in child processes.
 std::optional<ControlRun> control_with(std::optional<properties::PropertyId> failed,
                                        const scenario::Scenario& scenario, std::uint64_t seed);
 /// The same for all failures of the seed.

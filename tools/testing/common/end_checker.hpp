@@ -37,9 +37,9 @@ public:
     bool is_over(Duration settle, bool is_still, bool checks = true);
 
     std::uint64_t calls() const { return calls_; }  ///< each turn counts as one more
-    /// Counts the calls since on_fault_free() by the worker that has made the fewest: its calls,
-    /// times the number of workers. Blocked workers are left out. So a busy worker does not use up
-    /// the time of the others.
+    /// Finds the worker with the fewest calls since on_fault_free(), and returns its count times
+    /// the number of workers. Blocked workers are left out. A plain sum would let one busy worker
+    /// use up the allowance of all others.
     std::uint64_t fault_free_calls() const;
     /// True if a turn that began by then may still show that its worker ends its turns.
     bool awaits_turn(Duration begun_by) const;

@@ -20,7 +20,8 @@ inline constexpr Ppm drift_bound{10'000};
 /// Also true if it is not known.
 bool expires_by_wall_clock(const Setup& setup);
 
-/// The faults as the judge knows them. `has_old_leader_limit`: see old_leader_limit().
+/// Converts the faults that were played into the form that the checks read. `has_old_leader_limit`
+/// is true if this server can grant a lock twice when a replaced leader comes back.
 std::vector<Fault> disturbances(const std::vector<PlayedFault>& played, const Setup& setup,
                                 bool has_old_leader_limit);
 
